@@ -7,6 +7,7 @@ private let followsAnchored = parent(b) === stable(n) || isAnchored(n, v, parent
 private let hasQuorum = quorum(of: epoch(v), isSigner(m))
 private let takeLock = [
   set(lockedView(n, height(b)), to: v), set(lockedBlock(n, height(b)), to: b),
+  raise(mayHaveReached(n), to: height(b)),
 ]
 
 private func sign(_ kind: Statements, _ subject: Formula) -> Action.Update {
@@ -116,7 +117,10 @@ extension Action {
   package static let apply = Action(
     "apply", n, b,
     if: ["executed": isExecuted(b), "below-watermark": height(b) <= watermark(stable(n))],
-    then: [set(applied(n), to: b), raise(reached(n), to: height(b))])
+    then: [
+      set(applied(n), to: b), raise(reached(n), to: height(b)),
+      raise(mayHaveReached(n), to: height(b)),
+    ])
 
   // MARK: Checkpoints (§4.3), state transfer (§5.3) and epochs
 
@@ -219,7 +223,7 @@ extension Action {
     "reply", n, v, h,
     if: [
       "in-epoch": epoch(v) === epoch(view(n)), "applied": h <= height(applied(n)),
-      "durable": h <= reached(n).inJournal || h <= height(stable(n)),
+      "durable": h <= mayHaveReached(n).inJournal || h <= height(stable(n)),
     ],
     then: [raise(repliedUpTo(n, v), to: h), raise(lastShown(n), to: h, if: height(stable(n)) < h)])
 
@@ -257,12 +261,22 @@ extension Action {
 
   // MARK: The journal
 
-  static let sync = Action("sync", n, then: memory.map { set($0.inJournal, to: $0) })
-  static let crash = Action("crash", n, then: memory.map { set($0, to: $0.inJournal) })
+  static let sync = Action(
+    "sync", n, then: (restored + [reached(n)]).map { set($0.inJournal, to: $0) })
+  /// The member must assume that it has replied to all locked blocks.
+  static let crash = Action(
+    "crash", n,
+    then: restored.map { set($0, to: $0.inJournal) } + [
+      set(reached(n), to: mayHaveReached(n).inJournal)
+    ])
 
   /// Follows each crash.
   package static let restart = Action(
-    "restart", n, then: [clear(accepted(n, H)), set(isAbstaining(n), if: isPreparing(n))])
+    "restart", n,
+    then: [
+      clear(accepted(n, H)), set(isAbstaining(n), if: isPreparing(n)),
+      set(reached(n), to: mayHaveReached(n)),
+    ])
 
   /// A signature leaves: alone, in a certificate, in a receipt, in a report or in an answer.
   package static let send: [Statements: Action] = [
@@ -290,7 +304,7 @@ extension Action {
   package static let loseJournal = Action(
     "lose-journal", n,
     then: [set(lostView(n), to: view(n), if: !isRejoining(n)), set(lostAt(n), to: lastCertified())]
-      + knowledge.map { clear($0) } + [set(isRejoining(n))])
+      + (knowledge + [reached(n)]).map { clear($0) } + [set(isRejoining(n))])
 
   /// Member `k` reports its position to `n`.
   package static let answer = Action(
@@ -314,10 +328,10 @@ extension Action {
 
   private static let knowledge = [
     view(n), isChangingView(n), openedBy(n), stable(n), accepted(n, H), lockedView(n, H),
-    lockedBlock(n, H), isPreparing(n), isAbstaining(n), applied(n), reached(n),
+    lockedBlock(n, H), isPreparing(n), isAbstaining(n), applied(n), mayHaveReached(n),
     isAnchored(n, V, A), hasAttested(n, H), hasHeard(n, M), heardHeight(n, M), heardView(n, M),
   ]
-  private static let memory =
+  private static let restored =
     knowledge + [isRejoining(n), lostView(n), lostAt(n)]
     + Statements.allCases.map { $0[.memory](n, V, Formula("X", $0.subject)) }
 

@@ -39,8 +39,8 @@ private func isCovered(_ h: Formula, or isRemembered: Formula) -> Formula {
 }
 
 /// Member `N` won't answer a read from a state below this height.
-private func isRemembered(_ h: Formula) -> Formula {
-  h <= reached(N) || h <= height(stable(N)) || isRejoining(N) && h <= watermark(lostAt(N))
+private func isRemembered(_ h: Formula, by limit: Symbol = reached) -> Formula {
+  h <= limit(N) || h <= height(stable(N)) || isRejoining(N) && h <= watermark(lostAt(N))
 }
 
 private func noConflict(_ kind: Statements, in place: Symbol.Place) -> Formula {
@@ -121,13 +121,14 @@ let memberInvariants: [Invariant] = [
   Invariant(
     "applied", using: "stable certified one-chain",
     hasState(applied(N)) && height(applied(N)) <= watermark(stable(N))
+      && reached(N) <= mayHaveReached(N)
       && (height(applied(N)) <= reached(N) || height(applied(N)) <= height(stable(N)))),
   Invariant(
-    "attested-own", using: "rejoined checkpoints highest",
+    "attested-own", using: "applied rejoined checkpoints highest",
     signed(.checkpoint, V, S) ==> isRemembered(height(lastBlock(S)))),
   Invariant(
     "remembered", using: "rejoined applied attested-own durable shown-limit",
-    isRemembered(lastShown(N))),
+    isRemembered(lastShown(N), by: mayHaveReached)),
 
   // A member is never far ahead of a quorum, so a quorum's answers limit what it has lost.
   Invariant(
@@ -210,6 +211,10 @@ private let readInvariants: [Invariant] = [
   Invariant(
     "shown-limit", using: "stable applied highest durable checkpoints latest certified one-chain",
     lastShown(N) <= watermark(lastCertified())),
+  // This doesn't hold for the journal, which may lack the latest decisions.
+  Invariant(
+    "caught-up", using: "remembered rejoined applied attested-own durable shown-limit",
+    isRemembered(lastShown(N))),
   Invariant(
     "replied", using: "stable latest",
     repliedUpTo(N, V) <= lastShown(N) || repliedUpTo(N, V) <= height(lastCertified())),
@@ -226,7 +231,7 @@ private let readInvariants: [Invariant] = [
   Invariant(
     "visible-to-read", using: "visible", isVisible(acknowledgedBeforeRead(), by: shownBeforeRead)),
   Invariant(
-    "answered", using: "stable position applied remembered shown-attested certified one-chain",
+    "answered", using: "stable position applied caught-up shown-attested certified one-chain",
     hasAnswered(N, V, A)
       ==> hasState(A) && epochAfter(A) === epoch(V) && shownBeforeRead(N) <= height(A)),
   // A theorem: a fast read never returns less than a write that was acknowledged before it began.

@@ -112,6 +112,8 @@ let hasAttested = Symbol("hasAttested", .memory, .member, .height)
 /// The last block in the member's state, and the highest one that it has executed with this journal.
 let applied = Symbol("applied", .memory, .member, is: .block)
 let reached = Symbol("reached", .memory, .member, is: .height)
+/// The highest block that the member has locked or executed. A crash may lose the decisions of such blocks.
+let mayHaveReached = Symbol("mayHaveReached", .memory, .member, is: .height)
 let isRejoining = Symbol("isRejoining", .memory, .member)
 /// The lowest position that each other member has reported since the journal was lost.
 let hasHeard = Symbol("hasHeard", .memory, .member, .member)

@@ -5,12 +5,13 @@ import WitanCrypto
 /// The keys form a binary trie, which has a fork wherever two keys part. The trie is cut into pages
 /// from the bottom up: see `join`. Both depend only on the entries, and so does the root.
 struct Builder {
-  /// An entry of a page that is being built.
+  /// An entry of a page that is being built. Its bytes are in `scratch`.
   private struct Item {
-    let key: Key
-    let payload: ArraySlice<UInt8>
+    var key: Range<Int>
+    var payload: Range<Int>
     let isLink: Bool
-    var resident: Resident?
+    /// An index of `residents`.
+    var resident: Int?
     /// The depth of the fork between the previous item and this one.
     var depth = 0
   }
@@ -26,112 +27,201 @@ struct Builder {
     var depth = 0
   }
 
-  private let reader: PageReader
+  private static let scratchBytes = 64 << 10
+
+  let reader: PageReader
   /// Receives the new pages. Without it, they stay in memory.
   private let output: ((Page) throws -> Void)?
+  /// Whether new links to leaves get a `KeyFilter`.
+  var addsFilters = false
+  /// The weight of the added entries, less that of the replaced and deleted ones.
+  private(set) var growth = 0
+
   private var items: [Item] = []
   /// The subtrees left of the path to the last key, with increasing depths.
   private var groups: [Group] = []
+  private var scratch: [UInt8] = []
+  private var residents: [Resident] = []
+  /// The size at which `scratch` loses the bytes of finished pages.
+  private var scratchLimit = Self.scratchBytes
 
-  /// Returns the new root.
-  static func apply(
-    _ changes: Changes, to root: StateMap.Root, reading reader: PageReader,
-    output: ((Page) throws -> Void)? = nil
-  ) throws -> StateMap.Root {
-    var sorted: [StateMap.Change] = []
-    changes.append(to: &sorted)
-    guard !sorted.isEmpty else { return root }
-    var builder = Builder(reader: reader, output: output)
-    if let top = try root.read(with: reader) {
-      try builder.merge(sorted[...], into: top)
-    } else {
-      for change in sorted { try builder.add(change) }
-    }
-    while builder.groups.count > 1 { try builder.join() }
-    guard !builder.groups.isEmpty else { return StateMap.Root() }
-    try builder.close(0)
-    let top = builder.items[0]
-    return StateMap.Root(digest: Page.Link(top.payload).digest, resident: top.resident)
+  /// Each tree needs a copy of this empty builder.
+  init(reading reader: PageReader, output: ((Page) throws -> Void)? = nil) {
+    self.reader = reader
+    self.output = output
+  }
+
+  /// Returns the root of the tree with all that was added.
+  mutating func finish() throws -> StateMap.Root {
+    while groups.count > 1 { try join() }
+    guard !groups.isEmpty else { return StateMap.Root() }
+    try close(0)
+    return StateMap.Root(digest: link(of: items[0]).digest, resident: resident(of: items[0]))
   }
 
   // MARK: Merging
 
-  private mutating func merge(_ changes: ArraySlice<StateMap.Change>, into node: Node) throws {
+  /// Adds a tree with changes.
+  mutating func add(_ root: StateMap.Root, applying edits: EditList) throws {
+    if let top = try root.read(with: reader) {
+      try merge(edits.indices, of: edits, into: top)
+    } else {
+      for index in edits.indices { try add(index, of: edits) }
+    }
+  }
+
+  private mutating func merge(_ range: Range<Int>, of edits: EditList, into node: Node) throws {
     let page = node.page
-    if page.height == 0, let leaf = Page(page, overwriting: changes) {
+    guard page.height > 0 else { return try merge(range, of: edits, intoLeaf: node) }
+    var next = range.lowerBound
+    var following = page.key(at: 0)
+    try page.forEachEntry { index, key, payload, _ in
+      // Each change goes to the child with which it shares the longest prefix. All other children
+      // remain subtrees of the trie, and needn't be read.
+      var end = range.upperBound
+      if index + 1 < page.count, next < end {
+        page.advance(&following, to: index + 1)
+        end = following.withUnsafeBytes { following in
+          bisect(next..<range.upperBound) {
+            edits.withEdit(at: $0) { _, edited, _ in
+              compare(edited, following) >= 0
+                || forkDepth(edited, following) > forkDepth(edited, key)
+            }
+          }
+        }
+      }
+      if next < end, let child = try reader.child(index, of: node) {
+        try merge(next..<end, of: edits, into: child)
+      } else {
+        try add(subtree: item(key, payload, isLink: true, node.resident?.child(index)))
+      }
+      next = end
+    }
+  }
+
+  private mutating func merge(_ range: Range<Int>, of edits: EditList, intoLeaf node: Node) throws {
+    if let leaf = Page(node.page, overwriting: range, of: edits) {
       try output?(leaf)
       // It isn't in the store yet, and may have to be joined with a neighbour.
       let resident = Resident(leaf, children: node.resident?.children ?? [])
       return try add(
-        link: Item(key: leaf.firstKey, payload: leaf.link[...], isLink: true, resident: resident))
+        subtree: item(linkTo: leaf, key: leaf.firstKey.withUnsafeBytes { keep($0) }, resident))
     }
-    var next = changes.startIndex
-    let keys = page.keys()
-    for index in 0..<page.count {
-      let item = Self.item(index, keys[index], of: node)
-      guard page.height > 0 else {
-        var order = 1
-        while next < changes.endIndex, order != 0 {
-          order = compare(changes[next].key[...], item.key)
-          guard order <= 0 else { break }
-          try add(changes[next])
-          next += 1
-        }
-        if order != 0 { try add(entry: item) }
-        continue
+    var next = range.lowerBound
+    try node.page.forEachEntry { index, key, payload, isLink in
+      var order = 1
+      while next < range.upperBound, order != 0 {
+        order = edits.withEdit(at: next) { _, edited, _ in compare(edited, key) }
+        guard order <= 0 else { break }
+        try add(next, of: edits)
+        next += 1
       }
-      // Each change goes to the child with which it shares the longest prefix. All other children
-      // remain subtrees of the trie, and needn't be read.
-      var end = changes.endIndex
-      if index + 1 < page.count, next < end {
-        let following = keys[index + 1]
-        end = bisect(next..<end) {
-          let key = changes[$0].key[...]
-          return compare(key, following) >= 0
-            || forkDepth(key, following) > forkDepth(key, item.key)
-        }
-      }
-      if next < end, let child = try reader.child(index, of: node) {
-        try merge(changes[next..<end], into: child)
+      if order == 0 {
+        growth -= Page.weight(key: key.count, payload: payload.count)
       } else {
-        try add(link: item)
+        try add(entry: item(key, payload, isLink: isLink, node.resident?.child(index)))
       }
-      next = end
     }
-    for change in changes[next...] { try add(change) }
+    for index in next..<range.upperBound { try add(index, of: edits) }
   }
 
-  private static func item(_ index: Int, _ key: Key, of node: Node) -> Item {
-    Item(
-      key: key, payload: node.page.payload(at: index),
-      isLink: node.page.isLink(at: index), resident: node.resident?.child(index))
-  }
-
-  private mutating func add(_ change: StateMap.Change) throws {
-    guard let value = change.value else { return }
-    guard value.count > Page.inlineLimit else {
-      return try add(entry: Item(key: change.key[...], payload: value[...], isLink: false))
+  private mutating func add(_ index: Int, of edits: EditList) throws {
+    try edits.withEdit(at: index) { kind, key, payload in
+      let entry: Item
+      switch kind {
+      case .deletion: return
+      case .link(let resident): entry = item(key, payload, isLink: true, resident)
+      case .value where payload.count > Page.inlineLimit:
+        entry = try emit([UInt8(Page.valueHeight)] + payload, key: keep(key), children: [])
+      case .value: entry = item(key, payload, isLink: false, nil)
+      }
+      growth += Page.weight(key: key.count, payload: entry.payload.count)
+      try add(entry: entry)
     }
-    try add(entry: emit([UInt8(Page.valueHeight)] + value, key: change.key[...], children: []))
   }
 
-  private mutating func add(link item: consuming Item) throws {
-    let link = Page.Link(item.payload)
+  /// Adds the entries of a tree below a key, or those from that key on. Reads only the path to the key.
+  mutating func add(_ node: Node, cutAt boundary: [UInt8], keepingLower: Bool) throws {
+    let (found, isEqual) = node.page.find(boundary)
+    try node.page.forEachEntry { index, key, payload, isLink in
+      if index == found, node.page.height > 0, let child = try reader.child(index, of: node) {
+        return try add(child, cutAt: boundary, keepingLower: keepingLower)
+      }
+      let isLower = index < found || index == found && !isEqual
+      guard isLower == keepingLower else { return }
+      let kept = item(key, payload, isLink: isLink, node.resident?.child(index))
+      try node.page.height > 0 ? add(subtree: kept) : add(entry: kept)
+    }
+  }
+
+  // MARK: Items
+
+  private mutating func keep(_ bytes: UnsafeRawBufferPointer) -> Range<Int> {
+    scratch.append(contentsOf: bytes)
+    return scratch.count - bytes.count..<scratch.count
+  }
+
+  private mutating func keep(_ resident: Resident?) -> Int? {
+    guard let resident else { return nil }
+    residents.append(resident)
+    return residents.count - 1
+  }
+
+  private mutating func item(
+    _ key: UnsafeRawBufferPointer, _ payload: UnsafeRawBufferPointer, isLink: Bool,
+    _ resident: Resident?
+  ) -> Item {
+    Item(key: keep(key), payload: keep(payload), isLink: isLink, resident: keep(resident))
+  }
+
+  private mutating func item(linkTo page: Page, key: Range<Int>, _ resident: Resident?) -> Item {
+    let start = scratch.count
+    scratch += page.link
+    if addsFilters, page.height == 0 { scratch += KeyFilter.bytes(of: page) }
+    return Item(key: key, payload: start..<scratch.count, isLink: true, resident: keep(resident))
+  }
+
+  private func link(of item: Item) -> Page.Link {
+    scratch.withUnsafeBytes { Page.Link($0.part(item.payload)) }
+  }
+
+  private func resident(of item: Item) -> Resident? { item.resident.map { residents[$0] } }
+
+  private func depth(between a: Item, and b: Item) -> Int {
+    scratch.withUnsafeBytes { forkDepth($0.part(a.key), $0.part(b.key)) }
+  }
+
+  private mutating func compactScratch() {
+    let formerResidents = exchange(&residents, with: [])
+    exchange(&scratch, with: []).withUnsafeBytes { former in
+      scratch.reserveCapacity(former.count + Page.capacity)
+      for (index, item) in items.enumerated() {
+        items[index].key = keep(former.part(item.key))
+        items[index].payload = keep(former.part(item.payload))
+        items[index].resident = keep(item.resident.map { formerResidents[$0] })
+      }
+    }
+    scratchLimit = 2 * scratch.count + Self.scratchBytes
+  }
+
+  private mutating func add(subtree item: Item) throws {
+    let link = link(of: item)
     try add(item, Group(start: 0, height: link.height, weight: link.weight, isClosed: true))
   }
 
-  private mutating func add(entry: consuming Item) throws {
+  private mutating func add(entry: Item) throws {
     let weight = Page.weight(key: entry.key.count, payload: entry.payload.count)
     try add(entry, Group(start: 0, height: 0, weight: weight, isClosed: false))
   }
 
   private mutating func add(_ item: consuming Item, _ group: consuming Group) throws {
-    item.depth = items.isEmpty ? -1 : forkDepth(items[items.count - 1].key, item.key)
+    item.depth = items.isEmpty ? -1 : depth(between: items[items.count - 1], and: item)
     group.depth = item.depth
     while groups.count > 1, groups[groups.count - 1].depth > group.depth { try join() }
     group.start = items.count
     items.append(item)
     groups.append(group)
+    if scratch.count > scratchLimit { compactScratch() }
   }
 
   // MARK: Cutting the trie into pages
@@ -162,12 +252,14 @@ struct Builder {
   private mutating func open(_ index: Int) throws {
     let start = groups[index].start
     guard groups[index].isClosed else { return }
-    let link = Page.Link(items[start].payload)
-    let node = try reader.read(link.digest, resident: items[start].resident, height: link.height)
-    var entries = node.page.keys().enumerated().map { Self.item($0, $1, of: node) }
-    for index in entries.indices {
-      entries[index].depth =
-        index == 0 ? items[start].depth : forkDepth(entries[index - 1].key, entries[index].key)
+    let link = link(of: items[start])
+    let node = try reader.read(
+      link.digest, resident: resident(of: items[start]), height: link.height)
+    var entries: [Item] = []
+    node.page.forEachEntry { index, key, payload, isLink in
+      var entry = item(key, payload, isLink: isLink, node.resident?.child(index))
+      entry.depth = entries.last.map { depth(between: $0, and: entry) } ?? items[start].depth
+      entries.append(entry)
     }
     items.replaceSubrange(start...start, with: entries)
   }
@@ -190,27 +282,36 @@ struct Builder {
         let after = position + 1 < range.upperBound ? items[position + 1].depth : 0
         let whole = items[position].key.count
         let length = group.height == 0 ? whole : min(whole, max(before, after) / 9 + 1)
-        let size = items[position].isLink ? Page.linkMark : items[position].payload.count
         let shared = min(length, before / 9)
-        let header = UInt32(truncatingIfNeeded: shared | (length - shared) << 8 | size << 16)
-        withUnsafeBytes(of: header.littleEndian, append)
-        items[position].key.withUnsafeBytes { append(.init(rebasing: $0[shared..<length])) }
-        items[position].payload.withUnsafeBytes(append)
+        let item = items[position]
+        let header = Page.header(
+          shared: shared, rest: length - shared, payload: item.payload.count, isLink: item.isLink)
+        withUnsafeBytes(of: header, append)
+        scratch.withUnsafeBytes {
+          append($0.part(item.key).part(shared..<length))
+          append($0.part(item.payload))
+        }
       }
       return [UInt8](UnsafeRawBufferPointer(rebasing: buffer[..<count]))
     }
-    let children = output == nil ? items[range].map(\.resident) : []
+    let children = output == nil ? items[range].map { resident(of: $0) } : []
     var closed = try emit(bytes, key: items[group.start].key, children: children)
     closed.depth = items[group.start].depth
     items.replaceSubrange(range, with: CollectionOfOne(closed))
   }
 
-  private func emit(_ bytes: [UInt8], key: Key, children: [Resident?]) throws -> Item {
+  private mutating func emit(_ bytes: [UInt8], key: Range<Int>, children: [Resident?]) throws
+    -> Item
+  {
+    let node = try page(bytes, children: children)
+    return item(linkTo: node.page, key: key, node.resident)
+  }
+
+  /// Hands out a new page, or keeps it in memory.
+  func page(_ bytes: [UInt8], children: [Resident?]) throws -> Node {
     // Only a forged tree in a proof can lead to an invalid page.
     guard let page = Page(bytes) else { throw StateFault.missing(SHA256.hash(bytes)) }
     try output?(page)
-    return Item(
-      key: key, payload: page.link[...], isLink: true,
-      resident: output == nil ? Resident(page, children: children) : nil)
+    return Node(page: page, resident: output == nil ? Resident(page, children: children) : nil)
   }
 }

@@ -1,103 +1,100 @@
-/// Changes that aren't hashed yet, sorted by key: a B-tree whose copies share unchanged nodes.
+/// Changes that aren't hashed yet. A write allocates nothing of its own, and copies share most of their memory.
 struct Changes: Sendable {
   typealias Change = StateMap.Change
+  private typealias Sought = ChangeIndex.Sought
 
-  /// A key with its first sixteen bytes as numbers. Most comparisons need only those, and so don't
-  /// wait for memory.
-  private struct Entry {
-    let head: (UInt64, UInt64)
-    let change: Change
+  private var log = ChangeLog()
+  private var index = ChangeIndex()
+  /// The end of the log at the beginning of each open transaction.
+  private var savepoints: [ChangeLog.Position] = []
+  private var keyCount = 0
+  private var recordCount = 0
 
-    init(_ change: Change) {
-      var words: (UInt64, UInt64) = (0, 0)
-      withUnsafeMutableBytes(of: &words) { head in
-        change.key.withUnsafeBytes { head.copyMemory(from: .init(rebasing: $0.prefix(16))) }
-      }
-      head = (words.0.bigEndian, words.1.bigEndian)
-      self.change = change
+  var isEmpty: Bool { keyCount == 0 }
+  var isInTransaction: Bool { !savepoints.isEmpty }
+
+  // MARK: Reading
+
+  /// Nil if the key is unchanged, and `.some(nil)` if it was deleted.
+  func value(of key: UnsafeRawBufferPointer) -> [UInt8]?? {
+    guard !isEmpty, let position = index.position(of: Sought(key), in: log) else { return nil }
+    return .some(log.withRecord(at: position) { $0.value.map { Array($0) } })
+  }
+
+  /// The change with the smallest key after `key`, or at it.
+  func first(after key: [UInt8], orAt includesKey: Bool) -> Change? {
+    key.withUnsafeBytes { key in
+      let own = includesKey ? index.position(of: Sought(key), in: log) : nil
+      return (own ?? index.first(after: Sought(key), in: log)).map(change)
     }
-  }
-
-  private static let order = 32
-
-  /// A leaf has only entries. Otherwise `entries` separate the children: each has the first key of
-  /// the next child.
-  private var entries: [Entry] = []
-  private var children: [Changes] = []
-
-  var isEmpty: Bool { entries.isEmpty }
-
-  /// The number of entries that aren't after this one, and whether the last of them has its key.
-  private func search(_ sought: Entry) -> (index: Int, isEqual: Bool) {
-    var isEqual = false
-    let (high, low) = sought.head
-    let index = bisect(0..<entries.count) { index in
-      let head = entries[index].head
-      guard head.0 == high, head.1 == low else {
-        return head.0 == high ? head.1 > low : head.0 > high
-      }
-      let order = entries[index].change.key.withUnsafeBytes { key in
-        sought.change.key.withUnsafeBytes { compare(key, $0) }
-      }
-      if order == 0 { isEqual = true }
-      return order > 0
-    }
-    return (index, isEqual)
-  }
-
-  func change(of key: [UInt8]) -> Change? { isEmpty ? nil : change(of: Entry(Change(key, nil))) }
-
-  private func change(of sought: Entry) -> Change? {
-    let (index, isEqual) = search(sought)
-    guard children.isEmpty else { return children[index].change(of: sought) }
-    return isEqual ? entries[index - 1].change : nil
-  }
-
-  /// The change with the smallest key after `key`.
-  func first(after key: [UInt8]) -> Change? {
-    let index = search(Entry(Change(key, nil))).index
-    guard !children.isEmpty else { return index < entries.count ? entries[index].change : nil }
-    return children[index].first(after: key)
-      ?? (index < entries.count ? children[index + 1].first(after: key) : nil)
   }
 
   /// The change with the greatest key before `key`, or the last of all.
   func last(before key: [UInt8]?) -> Change? {
-    let (count, isEqual) = key.map { search(Entry(Change($0, nil))) } ?? (entries.count, false)
-    let index = isEqual ? count - 1 : count
-    guard children.isEmpty else { return children[index].last(before: key) }
-    return index > 0 ? entries[index - 1].change : nil
+    guard let key else { return index.last(before: nil, in: log).map(change) }
+    return key.withUnsafeBytes { index.last(before: Sought($0), in: log) }.map(change)
   }
 
-  mutating func set(_ change: Change) {
-    guard let (separator, right) = insert(Entry(change)) else { return }
-    self = Changes(entries: [separator], children: [self, right])
+  private func change(at position: ChangeLog.Position) -> Change {
+    log.withRecord(at: position) { Change(Array($0.key), $0.value.map { Array($0) }) }
   }
 
-  /// Returns the upper half of this node if it had to be split.
-  private mutating func insert(_ entry: Entry) -> (Entry, Changes)? {
-    let (index, isEqual) = search(entry)
-    if !children.isEmpty {
-      guard let (separator, right) = children[index].insert(entry) else { return nil }
-      entries.insert(separator, at: index)
-      children.insert(right, at: index + 1)
-    } else if isEqual {
-      entries[index - 1] = entry
-    } else {
-      entries.insert(entry, at: index)
+  /// Visits the changes of one half, or of both, by ascending key.
+  func visit(_ half: Half? = nil, _ body: (ChangeLog.Record) throws -> Void) rethrows {
+    try index.visit(half) { try log.withRecord(at: $0, body) }
+  }
+
+  /// The same in lists of bounded size.
+  func visitLists(_ half: Half? = nil, _ body: (EditList) throws -> Void) rethrows {
+    var list = EditList()
+    try visit(half) { record in
+      list.append(
+        record.value == nil ? .deletion : .value, key: record.key,
+        payload: record.value ?? UnsafeRawBufferPointer(start: nil, count: 0))
+      guard list.isFull else { return }
+      try body(list)
+      list.removeAll()
     }
-    guard entries.count == Self.order else { return nil }
-    let half = Self.order / 2
-    let separator = Entry(Change(entries[half].change.key, nil))
-    let kept = children.isEmpty ? half : half + 1
-    let right = Changes(entries: Array(entries[kept...]), children: Array(children.dropFirst(kept)))
-    entries.removeLast(half)
-    children.removeLast(right.children.count)
-    return (separator, right)
+    if !list.isEmpty { try body(list) }
   }
 
-  func append(to all: inout [Change]) {
-    if children.isEmpty { all += entries.lazy.map(\.change) }
-    for child in children { child.append(to: &all) }
+  // MARK: Writing
+
+  mutating func set(_ key: UnsafeRawBufferPointer, to value: UnsafeRawBufferPointer?) {
+    let previous = index.set(Sought(key), to: log.end, in: log)
+    log.append(ChangeLog.Record(key: key, value: value, previous: previous))
+    recordCount += 1
+    if previous == nil { keyCount += 1 }
+    dropReplacedRecords()
+  }
+
+  /// A map that is never hashed would otherwise grow with each write to the same key.
+  private mutating func dropReplacedRecords() {
+    guard recordCount > 8 * keyCount + 1_024, !isInTransaction else { return }
+    exchange(&self, with: Changes()).visit { set($0.key, to: $0.value) }
+  }
+
+  // MARK: Transactions
+
+  mutating func beginTransaction() { savepoints.append(log.end) }
+
+  mutating func endTransaction(keeping: Bool) {
+    guard let start = savepoints.popLast(), !keeping else { return dropReplacedRecords() }
+    for position in log.positions(from: start).reversed() {
+      log.withRecord(at: position) { [log] record in
+        index.undo(Sought(record.key), to: record.previous, in: log)
+        recordCount -= 1
+        if record.previous == nil { keyCount -= 1 }
+      }
+    }
+    log.truncate(to: start)
+  }
+
+  /// The last change of each key in the innermost transaction, by ascending key.
+  var ofTransaction: [Change] {
+    let latest = log.positions(from: savepoints.last ?? log.end).filter { position in
+      log.withRecord(at: position) { index.position(of: Sought($0.key), in: log) == position }
+    }
+    return latest.map(change).sorted { compare($0.key, $1.key) < 0 }
   }
 }

@@ -90,7 +90,11 @@ struct Download: Sendable {
     while let digest = next.popLast() {
       guard let own = store.page(digest), own.digest == digest, own.count > 0 else { continue }
       subtrees.formUnion(own.links.lazy.map(\.digest))
-      let link = own.link(at: max(0, own.find(page.keys()[page.count / 2]).index))
+      guard own.height < Page.stackHeight else {
+        next += own.links.map(\.digest)
+        continue
+      }
+      let link = own.link(at: max(0, own.find(page.key(at: page.count / 2)).index))
       if let link, link.hasLinks { next.append(link.digest) }
     }
     return subtrees

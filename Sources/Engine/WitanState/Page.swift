@@ -9,7 +9,8 @@ import WitanCrypto
 /// ```
 ///
 /// A key repeats `shared` bytes of the previous one, followed by `rest` more. The payload is a value
-/// of `size` bytes, or a link to another page if `size` is 0xFFFF.
+/// of `size` bytes, or a link to another page if `size` is 0xFFFF. With a `size` of up to 128 less, as many bytes
+/// of a Bloom filter follow the link.
 public final class Page: Equatable, Sendable {
   /// A reference to a page, with all that is needed to place it without reading it.
   struct Link {
@@ -21,13 +22,11 @@ public final class Page: Equatable, Sendable {
 
     static let size = 36
 
-    init(_ bytes: ArraySlice<UInt8>) {
-      (digest, height, weight, hasLinks) = bytes.withUnsafeBytes {
-        (
-          $0.loadUnaligned(as: Digest.self), Int($0[32]), Int($0[33]) | Int($0[34]) << 8,
-          $0[35] != 0
-        )
-      }
+    init(_ bytes: UnsafeRawBufferPointer) {
+      digest = bytes.loadUnaligned(as: Digest.self)
+      height = Int(bytes[32])
+      weight = Int(bytes[33]) | Int(bytes[34]) << 8
+      hasLinks = bytes[35] != 0
     }
   }
 
@@ -43,9 +42,9 @@ public final class Page: Equatable, Sendable {
     init(at start: Int, in bytes: UnsafeRawBufferPointer) {
       let header = Int(bytes.loadUnaligned(fromByteOffset: start, as: UInt32.self).littleEndian)
       shared = header & 0xFF
-      isLink = header >> 16 == linkMark
+      isLink = header >> 16 >= linkMark - KeyFilter.byteLimit
       rest = Range(uncheckedBounds: (start + 4, start + 4 + (header >> 8 & 0xFF)))
-      end = rest.upperBound + (isLink ? Link.size : header >> 16)
+      end = rest.upperBound + (isLink ? Link.size + linkMark - header >> 16 : header >> 16)
     }
 
     var keyLength: Int { shared + rest.upperBound - rest.lowerBound }
@@ -59,6 +58,9 @@ public final class Page: Equatable, Sendable {
   /// The longest value that is stored in its leaf.
   static let inlineLimit = 1_024
   static let valueHeight = 0xFF
+  /// The heights of the pages above the trees of a state with runs: see `Stack`.
+  static let halvesHeight = 0xFE
+  static let stackHeight = 0xFD
   static let linkMark = 0xFFFF
   /// The maximum size of any page.
   public static let byteLimit = StateMap.valueLimit + 1
@@ -67,29 +69,39 @@ public final class Page: Equatable, Sendable {
   /// The SHA-256 of the bytes.
   public let digest: Digest
   let height: Int
-  private let weight: Int
+  let weight: Int
   private let hasLinks: Bool
-  /// The offset of each entry. The weight limits a page with entries to 25 KB.
+  /// The offset of each entry. The weight limits a page with entries to 36 KB.
   private let starts: [UInt16]
 
   /// Returns nil if the bytes aren't a page.
-  public init?(_ bytes: [UInt8]) {
+  public convenience init?(_ bytes: [UInt8]) { self.init(bytes, knownAs: nil) }
+
+  /// With a digest, the caller must have made sure that these bytes were stored under it.
+  package init?(_ bytes: [UInt8], knownAs known: Digest?) {
     guard bytes.count > 1, bytes.count <= Self.byteLimit else { return nil }
     height = Int(bytes[0])
     guard let layout = bytes.withUnsafeBytes(Self.parse) else { return nil }
     (self.bytes, (starts, weight, hasLinks)) = (bytes, layout)
-    digest = SHA256.hash(bytes)
+    digest = known ?? SHA256.hash(bytes)
   }
 
   /// A leaf with other values of the same sizes, which is much faster to make than a new one. Nil if
   /// the changes do more than that.
-  init?(_ leaf: Page, overwriting changes: ArraySlice<StateMap.Change>) {
+  init?(_ leaf: Page, overwriting range: Range<Int>, of edits: borrowing EditList) {
     var bytes = leaf.bytes
-    for change in changes {
-      guard case (let index, true) = leaf.find(change.key[...]), case let entry = leaf.entry(index),
-        !entry.isLink, let value = change.value, value.count == entry.payload.count
-      else { return nil }
-      bytes.replaceSubrange(entry.payload, with: value)
+    for index in range {
+      let fits = edits.withEdit(at: index) { kind, key, value in
+        guard case .value = kind, case (let index, true) = leaf.find(key),
+          case let entry = leaf.entry(index),
+          !entry.isLink, value.count == entry.payload.count
+        else { return false }
+        bytes.withUnsafeMutableBytes {
+          UnsafeMutableRawBufferPointer(rebasing: $0[entry.payload]).copyMemory(from: value)
+        }
+        return true
+      }
+      guard fits else { return nil }
     }
     self.bytes = bytes
     height = 0
@@ -153,36 +165,46 @@ public final class Page: Equatable, Sendable {
     digest.bytes + [UInt8(height), UInt8(weight & 0xFF), UInt8(weight >> 8), hasLinks ? 1 : 0]
   }
 
+  /// The first four bytes of an entry.
+  static func header(shared: Int, rest: Int, payload: Int, isLink: Bool) -> UInt32 {
+    let size = isLink ? linkMark - (payload - Link.size) : payload
+    return UInt32(truncatingIfNeeded: shared | rest << 8 | size << 16).littleEndian
+  }
+
   private func entry(_ index: Int) -> Entry {
     bytes.withUnsafeBytes { Entry(at: Int(starts[index]), in: $0) }
   }
 
-  /// In a leaf, the keys of the entries. Above, as much of each child's first key as distinguishes the
-  /// child from its neighbours. They aren't stored, since they may need more memory than the page.
-  func keys() -> [Key] {
-    let entries = bytes.withUnsafeBytes { bytes in starts.map { Entry(at: Int($0), in: bytes) } }
-    let size = entries.reduce(0) { $0 + $1.keyLength }
-    let all = [UInt8](unsafeUninitializedCapacity: size) { all, count in
-      bytes.withUnsafeBufferPointer { bytes in
-        guard let base = all.baseAddress, let source = bytes.baseAddress else { return }
-        var previous = 0
-        for entry in entries {
-          (base + count).initialize(from: base + previous, count: entry.shared)
-          (base + count + entry.shared).initialize(
-            from: source + entry.rest.lowerBound, count: entry.rest.count)
-          previous = count
-          count = count + entry.keyLength
+  /// Visits the entries in order. The pointers are valid only within `body`.
+  @inline(__always)
+  func forEachEntry(
+    _ body: (
+      _ index: Int, _ key: UnsafeRawBufferPointer, _ payload: UnsafeRawBufferPointer, _ isLink: Bool
+    ) throws -> Void
+  ) rethrows {
+    try withUnsafeTemporaryAllocation(byteCount: StateMap.keyLimit, alignment: 1) { key in
+      try bytes.withUnsafeBytes { bytes in
+        for index in starts.indices {
+          let entry = Entry(at: Int(starts[index]), in: bytes)
+          UnsafeMutableRawBufferPointer(rebasing: key[entry.shared...]).copyMemory(
+            from: bytes.part(entry.rest))
+          try body(
+            index, .init(rebasing: key[..<entry.keyLength]), bytes.part(entry.payload), entry.isLink
+          )
         }
       }
     }
-    var end = 0
-    return entries.map { entry in
-      end += entry.keyLength
-      return all[end - entry.keyLength..<end]
-    }
   }
 
-  /// One of ``keys()``. Earlier entries supply its shared bytes.
+  /// Turns the key of the previous entry into that of this one.
+  func advance(_ key: inout [UInt8], to index: Int) {
+    let entry = entry(index)
+    key.removeLast(key.count - entry.shared)
+    bytes.withUnsafeBytes { key.append(contentsOf: $0.part(entry.rest)) }
+  }
+
+  /// In a leaf, the key of an entry. Above, as much of a child's first key as distinguishes the child from its
+  /// neighbours. Earlier entries supply the shared bytes.
   func key(at index: Int) -> [UInt8] {
     bytes.withUnsafeBytes { bytes in
       let length = Entry(at: Int(starts[index]), in: bytes).keyLength
@@ -205,14 +227,17 @@ public final class Page: Equatable, Sendable {
     }
   }
 
-  var firstKey: Key { bytes[entry(0).rest] }
+  var firstKey: ArraySlice<UInt8> { bytes[entry(0).rest] }
 
-  func payload(at index: Int) -> ArraySlice<UInt8> { bytes[entry(index).payload] }
+  @inline(__always)
+  func withPayload<Result>(at index: Int, _ body: (UnsafeRawBufferPointer) -> Result) -> Result {
+    bytes.withUnsafeBytes { body($0.part(Entry(at: Int(starts[index]), in: $0).payload)) }
+  }
 
   func isLink(at index: Int) -> Bool { entry(index).isLink }
 
   /// Nil if the entry contains its value.
-  func link(at index: Int) -> Link? { isLink(at: index) ? Link(payload(at: index)) : nil }
+  func link(at index: Int) -> Link? { isLink(at: index) ? withPayload(at: index, Link.init) : nil }
 
   var links: [Link] { hasLinks ? (0..<count).compactMap(link(at:)) : [] }
 
@@ -220,27 +245,27 @@ public final class Page: Equatable, Sendable {
   ///
   /// `key` has `matched` bytes in common with the previous entry. An entry that shares more with that one
   /// is before `key`, too, and one that shares less is after it.
-  func find(_ key: Key) -> (index: Int, isEqual: Bool) {
-    key.withUnsafeBytes { key in
-      bytes.withUnsafeBytes { bytes in
-        var index = -1
-        var matched = 0
-        while index + 1 < starts.count {
-          let entry = Entry(at: Int(starts[index + 1]), in: bytes)
-          if entry.shared < matched { break }
-          if entry.shared == matched {
-            let base = entry.rest.lowerBound - matched
-            let end = min(key.count, entry.keyLength)
-            while matched < end, bytes[base + matched] == key[matched] { matched += 1 }
-            if matched == key.count {
-              return matched == entry.keyLength ? (index + 1, true) : (index, false)
-            }
-            if matched < end, bytes[base + matched] > key[matched] { break }
+  func find(_ key: UnsafeRawBufferPointer) -> (index: Int, isEqual: Bool) {
+    bytes.withUnsafeBytes { bytes in
+      var index = -1
+      var matched = 0
+      while index + 1 < starts.count {
+        let entry = Entry(at: Int(starts[index + 1]), in: bytes)
+        if entry.shared < matched { break }
+        if entry.shared == matched {
+          let base = entry.rest.lowerBound - matched
+          let end = min(key.count, entry.keyLength)
+          while matched < end, bytes[base + matched] == key[matched] { matched += 1 }
+          if matched == key.count {
+            return matched == entry.keyLength ? (index + 1, true) : (index, false)
           }
-          index += 1
+          if matched < end, bytes[base + matched] > key[matched] { break }
         }
-        return (index, false)
+        index += 1
       }
+      return (index, false)
     }
   }
+
+  func find(_ key: [UInt8]) -> (index: Int, isEqual: Bool) { key.withUnsafeBytes { find($0) } }
 }

@@ -25,7 +25,7 @@ final class PageCache: Sendable {
 
   init(bytes: Int) { limit = bytes / 2 }
 
-  private func page(_ digest: Digest, from store: any PageSource) -> Page? {
+  func page(_ digest: Digest, from store: any PageSource) -> Page? {
     let key = digest.withBytes { $0.loadUnaligned(as: UInt64.self) }
     let (newer, older) = halves.withLock { halves in
       halves.newer[key].map { ($0, nil) } ?? (nil, halves.older[key]) as (Page?, Page?)

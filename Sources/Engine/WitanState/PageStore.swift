@@ -84,7 +84,8 @@ package final class PageReader: Sendable {
   private let failureCount = Atomic(0)
   /// The pages that were read for a proof.
   private let log = Mutex<[Digest: Page]>([:])
-  private let isLogging: Bool
+  private let logSize = Atomic(0)
+  let isLogging: Bool
   /// Whether a host saves the maps that use this reader.
   let isHosted: Bool
 
@@ -96,6 +97,9 @@ package final class PageReader: Sendable {
 
   package var failures: Int { failureCount.load(ordering: .relaxed) }
 
+  /// The size of the distinct pages that were read for a proof.
+  package var loggedBytes: Int { logSize.load(ordering: .relaxed) }
+
   var logged: [Page] { log.withLock { $0.values.sorted { $0.digest < $1.digest } } }
 
   func read(_ digest: Digest, resident: Resident?, height: Int? = nil) throws(StateFault) -> Node {
@@ -105,7 +109,9 @@ package final class PageReader: Sendable {
       failureCount.add(1, ordering: .relaxed)
       throw .missing(digest)
     }
-    if isLogging { log.withLock { $0[digest] = page } }
+    if isLogging, log.withLock({ $0.updateValue(page, forKey: digest) == nil }) {
+      logSize.add(page.bytes.count, ordering: .relaxed)
+    }
     return Node(page: page, resident: resident)
   }
 
@@ -116,6 +122,44 @@ package final class PageReader: Sendable {
   }
 
   func value(_ index: Int, of leaf: Node) throws(StateFault) -> [UInt8] {
-    Array(try child(index, of: leaf)?.page.bytes.dropFirst() ?? leaf.page.payload(at: index))
+    if let long = try child(index, of: leaf) { return Array(long.page.bytes.dropFirst()) }
+    return leaf.page.withPayload(at: index) { Array($0) }
+  }
+
+  /// The entry with a key in the tree under a page.
+  func find(_ key: UnsafeRawBufferPointer, under top: Node) throws(StateFault) -> (
+    index: Int, leaf: Node
+  )? {
+    var node = top
+    let filter = KeyFilter(for: key)
+    while true {
+      let (index, isEqual) = node.page.find(key)
+      guard node.page.height > 0 else { return isEqual ? (index, node) : nil }
+      guard index >= 0,
+        node.page.withPayload(at: index, { filter.passes($0.part(Page.Link.size..<$0.count)) }),
+        let child = try child(index, of: node)
+      else { return nil }
+      node = child
+    }
+  }
+
+  /// The tops of the trees that may have keys of a range, newest first within each half.
+  func trees(for range: KeyRange, under root: Node) throws(StateFault) -> [Node] {
+    guard root.page.height == Page.halvesHeight else { return [root] }
+    var tops: [Node] = []
+    // A proof must not contain the stack of the other half: its trees may be private.
+    for half in Half.allCases where half.overlaps(range) {
+      guard let stack = try stack(of: half, under: root) else { continue }
+      for index in 0..<stack.page.count {
+        if let top = try child(index, of: stack) { tops.append(top) }
+      }
+    }
+    return tops
+  }
+
+  /// Nil if the half is empty.
+  func stack(of half: Half, under root: Node) throws(StateFault) -> Node? {
+    let (index, isEqual) = withUnsafeBytes(of: half.rawValue) { root.page.find($0) }
+    return isEqual ? try child(index, of: root) : nil
   }
 }

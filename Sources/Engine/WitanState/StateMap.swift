@@ -9,8 +9,9 @@ import WitanCrypto
 /// try StateMap(root: state.root, in: proof.source).value(of: key) == found
 /// ```
 ///
-/// The root depends only on the entries. A write is kept in memory and hashed later, together with
-/// all others. Everything else is read from pages, each of which is checked against the root.
+/// A write is kept in memory and hashed later, together with all others. Everything else is read from pages, each
+/// of which is checked against the root. The root depends only on the entries, unless the map continues a checkpoint
+/// that a host has stored with runs: see ``mergedRoot``.
 public struct StateMap: Sendable {
   /// A new value of a key, or its deletion.
   public struct Change: Equatable, Sendable {
@@ -32,15 +33,20 @@ public struct StateMap: Sendable {
     func read(with reader: PageReader) throws(StateFault) -> Node? {
       digest == .zero ? nil : try reader.read(digest, resident: resident)
     }
+
+    func cursor(over range: KeyRange, with reader: PageReader) throws(StateFault) -> TreeCursor {
+      var tops: [Node] = []
+      if let top = try read(with: reader) { tops = try reader.trees(for: range, under: top) }
+      return try TreeCursor(range, under: tops, reading: reader)
+    }
   }
 
   public static let keyLimit = 255
   public static let valueLimit = 1_536 << 10
 
   var base = Root()
-  /// The changes up to each checkpoint that isn't saved yet, oldest first. Then those before each
-  /// open transaction, with the maximum number.
-  var frozen: [(checkpoint: UInt64, changes: Changes)] = []
+  /// The changes up to each checkpoint that isn't saved yet, oldest first.
+  var frozen: [(checkpoint: UInt64, changes: Changes, runThreshold: Int?)] = []
   var changes = Changes()
   package var reader: PageReader
   /// A sum over all writes, in any order. It is no digest, and only helps to find where two runs differ.
@@ -60,28 +66,33 @@ public struct StateMap: Sendable {
   // MARK: Reading and writing
 
   public func value(of key: [UInt8]) throws(StateFault) -> [UInt8]? {
-    if let change = change(of: key) { return change.value }
-    var next = try base.read(with: reader)
-    while let node = next {
-      let (index, isEqual) = node.page.find(key[...])
-      guard index >= 0 else { return nil }
-      guard node.page.height > 0 else {
-        return isEqual ? try reader.value(index, of: node) : nil
+    try key.withUnsafeBufferPointer { (key) throws(StateFault) in
+      try value(of: UnsafeRawBufferPointer(key))
+    }
+  }
+
+  private func value(of key: UnsafeRawBufferPointer) throws(StateFault) -> [UInt8]? {
+    if let changed = changes.value(of: key) { return changed }
+    for index in frozen.indices.reversed() {
+      if let changed = frozen[index].changes.value(of: key) { return changed }
+    }
+    guard let root = try base.read(with: reader) else { return nil }
+    guard root.page.height == Page.halvesHeight else { return try value(of: key, under: root) }
+    guard let stack = try reader.stack(of: Half(firstByte: key.first), under: root) else {
+      return nil
+    }
+    for index in 0..<stack.page.count {
+      if let top = try reader.child(index, of: stack), let value = try value(of: key, under: top) {
+        return value
       }
-      next = try reader.child(index, of: node)
     }
     return nil
   }
 
-  /// The latest change of a key that isn't hashed yet.
-  func change(of key: [UInt8]) -> Change? {
-    var change = changes.change(of: key)
-    var index = frozen.count
-    while change == nil, index > 0 {
-      index -= 1
-      change = frozen[index].changes.change(of: key)
-    }
-    return change
+  private func value(of key: UnsafeRawBufferPointer, under top: Node) throws(StateFault) -> [UInt8]?
+  {
+    guard let (index, leaf) = try reader.find(key, under: top) else { return nil }
+    return try reader.value(index, of: leaf)
   }
 
   /// Sets a value, or deletes it if it is nil. Reads nothing, and throws only if a limit is
@@ -90,23 +101,14 @@ public struct StateMap: Sendable {
     guard key.count <= Self.keyLimit else { throw .keyTooLong(key.count) }
     if let value, value.count > Self.valueLimit { throw .valueTooLong(value.count) }
     checksum &+= Self.mix(value ?? [], into: Self.mix(key, into: 0))
-    changes.set(Change(key, value))
+    key.withUnsafeBytes { key in
+      guard let value else { return changes.set(key, to: nil) }
+      value.withUnsafeBytes { changes.set(key, to: $0) }
+    }
   }
 
   @usableFromInline package static func mix(_ bytes: [UInt8], into seed: UInt64) -> UInt64 {
-    bytes.withUnsafeBytes { bytes in
-      var sum = seed &+ UInt64(bytes.count)
-      var index = 0
-      while index < bytes.count {
-        let isWord = index + 8 <= bytes.count
-        sum ^=
-          isWord
-          ? bytes.loadUnaligned(fromByteOffset: index, as: UInt64.self) : UInt64(bytes[index])
-        sum = (sum ^ sum &>> 29) &* 0x9E37_79B9_7F4A_7C15
-        index += isWord ? 8 : 1
-      }
-      return sum
-    }
+    bytes.withUnsafeBytes { $0.mixed(into: seed) }
   }
 
   /// Makes all changes, or none if one exceeds a limit.
@@ -128,21 +130,14 @@ public struct StateMap: Sendable {
     return result
   }
 
-  /// Keeps the following changes apart until ``endTransaction(keeping:)``. Transactions may nest.
-  public mutating func beginTransaction() { freeze(as: .max) }
+  /// Makes the following changes undoable until ``endTransaction(keeping:)``. Transactions may nest.
+  public mutating func beginTransaction() { changes.beginTransaction() }
 
-  /// Keeps or discards the changes of the innermost transaction, and returns them by ascending key.
-  @discardableResult
-  public mutating func endTransaction(keeping: Bool) -> [Change] {
-    guard isInTransaction else { return [] }
-    var own: [Change] = []
-    changes.append(to: &own)
-    changes = frozen.removeLast().changes
-    if keeping { for change in own { changes.set(change) } }
-    return own
-  }
+  /// Keeps or undoes the changes of the innermost transaction.
+  public mutating func endTransaction(keeping: Bool) { changes.endTransaction(keeping: keeping) }
 
-  private var isInTransaction: Bool { frozen.last?.checkpoint == .max }
+  /// The changes of the innermost transaction so far, by ascending key.
+  public var transactionChanges: [Change] { changes.ofTransaction }
 
   // MARK: Hashing and proving
 
@@ -152,18 +147,37 @@ public struct StateMap: Sendable {
     get throws(StateFault) { try hashed().base.digest }
   }
 
+  /// The root that the entries have as a single tree. It is equal for equal entries, whatever their history. If
+  /// the map has runs, this reads all of it. Otherwise it is ``root``.
+  public var mergedRoot: Digest {
+    get throws {
+      let map = try hashed()
+      return try map.base.read(with: reader)?.page.height == Page.halvesHeight
+        ? map.export { _ in } : map.base.digest
+    }
+  }
+
   /// Hashes the changes, and keeps the new pages in memory. Does nothing in a transaction, or in
   /// the state of a hosted application: the host hashes it at checkpoints.
   public mutating func commit() throws(StateFault) {
-    if !reader.isHosted, !isInTransaction { self = try hashed() }
+    if !reader.isHosted, !changes.isInTransaction { self = try hashed() }
   }
 
-  private func hashed() throws(StateFault) -> StateMap {
+  /// With a threshold, the latest changes are those of a checkpoint, and are stored as a host would store them.
+  package func hashed(runThreshold: Int? = nil) throws(StateFault) -> StateMap {
     var map = StateMap(root: .zero, reader)
-    do {
-      map.base = try layers.reduce(base) { try Builder.apply($1, to: $0, reading: reader) }
-    } catch { throw error as? StateFault ?? .storeLost }
+    do { map.base = try root(builtBy: Builder(reading: reader), runThreshold: runThreshold) } catch
+    {
+      throw error as? StateFault ?? .storeLost
+    }
     return map
+  }
+
+  func root(builtBy builder: Builder, runThreshold: Int? = nil) throws -> Root {
+    let saved = try frozen.reduce(base) {
+      try builder.apply($1.changes, to: $0, runThreshold: $1.runThreshold)
+    }
+    return try builder.apply(changes, to: saved, runThreshold: runThreshold)
   }
 
   var layers: [Changes] { frozen.map(\.changes) + [changes] }
@@ -183,11 +197,28 @@ public struct StateMap: Sendable {
     return (result, StateProof(map.reader.logged))
   }
 
+  /// The same map, with a reader that knows the size of a proof for its reads.
+  package var countingPages: StateMap {
+    var map = self
+    if !reader.isLogging { map.reader = PageReader(reader.source, isLogging: true) }
+    return map
+  }
+
   // MARK: Checkpoints
 
-  /// Marks the present entries as those of a checkpoint.
-  package mutating func freeze(as checkpoint: UInt64) {
-    frozen.append((checkpoint, changes))
+  /// Takes the changes since the last checkpoint from a map that had the same entries at that checkpoint.
+  package mutating func adoptChanges(of other: StateMap) {
+    changes = other.changes
+    checksum = other.checksum
+  }
+
+  /// The root of the pages that reads may need.
+  package var savedRoot: Digest { base.digest }
+
+  /// Marks the present entries as those of a checkpoint. Its threshold stays with it, so that the map has the same
+  /// root before and after it is saved.
+  package mutating func freeze(as checkpoint: UInt64, runThreshold: Int? = nil) {
+    frozen.append((checkpoint, changes, runThreshold))
     changes = Changes()
   }
 
@@ -219,16 +250,26 @@ public struct StateMap: Sendable {
       for child in resident.children { try save(child) }
       try output(resident.page)
     }
-    let layers = layers.filter { !$0.isEmpty }
-    // All but the first checkpoint of a network have one layer on top of saved pages.
-    if base.resident == nil, layers.count == 1 {
-      return try withoutActuallyEscaping(output) {
-        try Builder.apply(layers[0], to: base, reading: reader, output: $0).digest
-      }
-    }
     let top = try hashed().base
     try save(top.resident)
     return top.digest
+  }
+
+  /// Passes on all pages of a single tree with these entries, children first, and returns its root.
+  package func export(_ output: (Page) throws -> Void) throws -> Digest {
+    try withoutActuallyEscaping(output) { output in
+      var builder = Builder(reading: reader, output: output)
+      var cursor = entries()
+      var list = EditList()
+      while let (key, value) = try cursor.next() {
+        list.removeAll()
+        key.withUnsafeBytes { key in
+          value.withUnsafeBytes { list.append(.value, key: key, payload: $0) }
+        }
+        try builder.add(Root(), applying: list)
+      }
+      return try builder.finish().digest
+    }
   }
 }
 

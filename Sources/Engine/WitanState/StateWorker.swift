@@ -1,3 +1,4 @@
+import Synchronization
 import WitanCrypto
 
 /// Work on a replica's stored state that may take long. A ``StateWorker`` performs it.
@@ -33,7 +34,9 @@ public struct StateJob: Sendable {
 
 extension StateJob {
   /// The number of bytes that are written at once.
-  package static let batchBytes = 16 << 20
+  package static let batchBytes = 12 << 20
+  /// The memory of a save: the batch, the store's copy of it, lists of edits, and a cache.
+  package static let memoryBytes = 2 * batchBytes + 8 * EditList.byteLimit
 }
 
 /// Saves checkpoints, collects old pages and stores fetched ones. Use one for each run of a replica.
@@ -64,7 +67,8 @@ public struct StateWorker<Store: PageStore>: Sendable {
     var outcome: StateJob.Outcome
     do {
       switch job.kind {
-      case .save(let maps, let kept): outcome = .saved(roots: try save(maps, keeping: kept))
+      case .save(let maps, let kept):
+        outcome = .saved(roots: try save(maps, keeping: kept))
       case .fetch(let pages, let target, let own, let kept):
         outcome = try fetch(pages, target, own, keeping: kept)
       }
@@ -77,9 +81,9 @@ public struct StateWorker<Store: PageStore>: Sendable {
   }
 
   /// Collects first, so that the new pages can take the space of the old ones.
-  private mutating func save(_ maps: [StateMap], keeping kept: [Digest]?) throws -> [Digest] {
-    var batch: [Page] = []
-    var batchBytes: Int = 0
+  private mutating func save(_ maps: [StateMap], keeping kept: [Digest]?) throws
+    -> [Digest]
+  {
     var garbage: Set<Digest> = []
     if let kept {
       download = Download()
@@ -88,24 +92,31 @@ public struct StateWorker<Store: PageStore>: Sendable {
       // The pages that a checkpoint replaces become garbage only some checkpoints later.
       unswept /= 2
     }
+    let batch = PageBatch(over: store)
+    let reader = PageReader(batch)
+    func output(_ page: Page) throws {
+      collector.recordWritten(page)
+      garbage.remove(page.digest)
+      unswept += max(page.bytes.count, Page.capacity)
+      guard batch.add(page) >= StateJob.batchBytes else { return }
+      try store.write(batch.pages, deleting: exchange(&garbage, with: []).sorted())
+      batch.begin(over: store)
+    }
     var roots: [Digest] = []
     for var map in maps {
-      map.reader = PageReader(store)
-      let root = try map.save { page in
-        collector.recordWritten(page)
-        garbage.remove(page.digest)
-        batch.append(page)
-        batchBytes += page.bytes.count
-        unswept += max(page.bytes.count, Page.capacity)
-        guard batchBytes >= StateJob.batchBytes else { return }
-        try store.write(batch, deleting: garbage.sorted())
-        batch = []
-        batchBytes = 0
-        garbage = []
+      map.reader = reader
+      // The first state of a network is in memory, and is saved with the first checkpoint.
+      guard map.base.resident == nil else {
+        roots.append(try map.save(output))
+        continue
       }
-      roots.append(root)
+      try withoutActuallyEscaping(output) {
+        roots.append(
+          try map.root(builtBy: Builder(reading: reader, output: $0))
+            .digest)
+      }
     }
-    try store.write(batch, deleting: garbage.sorted())
+    try store.write(batch.pages, deleting: garbage.sorted())
     return roots
   }
 
@@ -140,5 +151,42 @@ public struct StateWorker<Store: PageStore>: Sendable {
     }
     download = Download()
     return .complete
+  }
+}
+
+/// The pages that a save hasn't written yet, in front of the store. Its later steps read what earlier ones have built.
+private final class PageBatch: PageSource {
+  private struct Content {
+    let store: any PageSource
+    var pages: [Page] = []
+    var byDigest: [Digest: Page] = [:]
+    var bytes = 0
+  }
+
+  private let content: Mutex<Content>
+  /// Successive deletions look at the same pages.
+  private let cache = PageCache(bytes: EditList.byteLimit)
+
+  init(over store: any PageSource) { content = Mutex(Content(store: store)) }
+
+  /// In the order in which they were added.
+  var pages: [Page] { content.withLock(\.pages) }
+
+  /// Returns the size of the batch.
+  func add(_ page: Page) -> Int {
+    content.withLock { content in
+      guard content.byDigest.updateValue(page, forKey: page.digest) == nil else {
+        return content.bytes
+      }
+      content.pages.append(page)
+      content.bytes += page.footprint
+      return content.bytes
+    }
+  }
+
+  func begin(over store: any PageSource) { content.withLock { $0 = Content(store: store) } }
+
+  func page(_ digest: Digest) -> Page? {
+    content.withLock { $0.byDigest[digest] ?? cache.page(digest, from: $0.store) }
   }
 }

@@ -6,7 +6,7 @@ usage: client.py GENESIS KEY VALUE ADDRESS…        sets a value, and prints th
 
 For brevity, it opens a connection for each call, and has no trusting period.
 """
-import hashlib, itertools, os, re, socket, ssl, struct, sys, time
+import hashlib, heapq, itertools, os, re, socket, ssl, struct, sys, time
 from concurrent.futures import ThreadPoolExecutor, as_completed
 from types import SimpleNamespace as Record
 
@@ -166,7 +166,7 @@ def read_cbor(reader):
 
 
 def read_parameters(reader):
-    values = reader.fields("19Q")
+    values = reader.fields("21Q")
     return Record(window=values[1], horizon=values[7])
 
 
@@ -214,35 +214,49 @@ def read_outcome(reader):
 # Rows and state proofs
 
 
-def entries(pages, digest, start, end):
-    """Yields the keys and values of a range under a page. Fails if a page that it needs is missing."""
-    def page(digest):
-        require(digest in pages, "the proof lacks a page")
-        return pages[digest]
+class Proof:
+    """The pages of a proof. A read fails if a page that it needs is missing."""
+    STACK = 0xFD
 
-    reader, key, items = Reader(page(digest)), b"", []
-    height = reader.number(1)
-    while reader.offset < len(reader.data):
-        shared, rest, size = reader.fields("BBH")
-        key, is_link = key[:shared] + reader.bytes(rest), size == 0xFFFF
-        items.append((key, is_link, reader.bytes(36)[:32] if is_link else reader.bytes(size)))
-    first = max(0, sum(key <= start for key, _, _ in items) - 1)
-    for key, is_link, payload in items[first:]:
-        if key >= end:
+    def __init__(self, data):
+        self.pages, self.read = {sha256(page): page for page in Reader(data).list(Reader.text)}, {}
+
+    def page(self, digest):
+        require(digest in self.pages, "the proof lacks a page")
+        self.read[digest] = len(self.pages[digest])
+        return self.pages[digest]
+
+    def entries(self, digest, start, end):
+        """Yields the keys of a range under a page, each with its value or the digest of the value's page."""
+        reader, key, items = Reader(self.page(digest)), b"", []
+        height = reader.number(1)
+        while reader.offset < len(reader.data):
+            shared, rest, size = reader.fields("BBH")
+            key, is_link = key[:shared] + reader.bytes(rest), size >= 0xFFFF - 128
+            items.append((key, is_link, reader.bytes(36 + 0xFFFF - size)[:32] if is_link else reader.bytes(size)))
+        if height == self.STACK:
+            # Of equal keys, that of the newest tree comes first.
+            merged = heapq.merge(*(self.entries(tree, start, end) for _, _, tree in items), key=lambda item: item[0])
+            yield from (next(equal) for _, equal in itertools.groupby(merged, key=lambda item: item[0]))
             return
-        if height > 0:
-            yield from entries(pages, payload, start, end)
-        elif key >= start:
-            yield key, page(payload)[1:] if is_link else payload
+        first = max(0, sum(key <= start for key, _, _ in items) - 1)
+        for key, is_link, payload in items[first:]:
+            if key >= end:
+                return
+            if height > 0:
+                yield from self.entries(payload, start, end)
+            elif key >= start:
+                yield key, is_link, payload
 
 
 def proven_result(question, proof, root):
     """The result that the state with this root gives for a question about rows."""
-    pages = {sha256(page): page for page in Reader(proof).list(Reader.text)}
-    rows, keys, values, size, has_more = question["rows"], [], [], 0, False
-    for key, value in entries(pages, root, **rows["range"]) if any(root) else []:
+    proof, rows, keys, values, size, has_more = Proof(proof), question["rows"], [], [], 0, False
+    for key, is_link, payload in proof.entries(root, **rows["range"]) if any(root) else []:
+        value = proof.page(payload)[1:] if is_link else payload
         size += len(key) + len(value) + 64
-        has_more = bool(keys) and (len(keys) >= rows["limit"] or size > 65_280)
+        is_full = size > 65_280 or sum(proof.read.values()) > 384 << 10
+        has_more = bool(keys) and (len(keys) >= rows["limit"] or is_full)
         if has_more:
             break
         keys.append(key)

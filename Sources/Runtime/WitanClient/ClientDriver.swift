@@ -78,8 +78,12 @@ final class ClientDriver: @unchecked Sendable {
   private func send(_ call: Call, to replicas: [ReplicaID]) {
     guard !replicas.isEmpty else { return }
     let frame = call.encoded
-    // There is one request at a time, but many reads.
-    let lane: UInt64 = if case .query(let query) = call { 1 + query.number % 64 } else { 0 }
+    // Until a replica is connected, each lane keeps its latest frame.
+    let lane: UInt64 =
+      switch call {
+      case .query(let query): query.number % 64
+      case .request(let request): request.isChained ? 65 : 64
+      }
     for replica in replicas { link.send(frame, to: replica, for: key, lane: lane) }
   }
 }

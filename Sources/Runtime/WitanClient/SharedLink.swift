@@ -27,6 +27,6 @@ final class SharedLink: Sendable {
     link.loop.submit(work)
     guard !isStarted.exchange(true, ordering: .relaxed) else { return }
     // Without a thread, the calls wait until they are cancelled.
-    try? SystemThread { [link] in link.run() }.detach()
+    try? SystemThread(named: "witan-client") { [link] in link.run() }.detach()
   }
 }

@@ -19,8 +19,12 @@ enum EntryPoint {
           return try comparison.table()
         }
       ),
-      ("limits.costs", "processor time, signatures and syncs of a write", Limits.costs),
-      ("limits.syncs", "latency with slow disks", Limits.syncs),
+      (
+        "limits.costs", "processor time by thread, bytes, allocations and signatures of a write",
+        Limits.costs
+      ),
+      ("limits.syncs", "the syncs for which a request waits in sequence", Limits.syncs),
+      ("limits.runs", "writes to a state with runs, and to a single tree", Limits.runs),
       ("limits.overload", "twice the load that a network can carry", Limits.overload),
       ("limits.growth", "4 to 31 real nodes", Limits.growth),
       (

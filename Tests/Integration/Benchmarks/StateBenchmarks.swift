@@ -37,6 +37,11 @@ enum StateBenchmarks {
       atMost: Double(512 << 20)
     ) { try tenMillion.get().memory },
     Benchmark(
+      "state.growth", "the nodes' processor time for a write to a random one of ten million keys",
+      atMost: 1.6,
+      times: "that with a million"
+    ) { try tenMillion.get().growth },
+    Benchmark(
       "state.restart", "a restart after a kill with ten million keys", atMost: 2,
       times: "one with a thousand"
     ) { try tenMillion.get().restart },
@@ -115,15 +120,28 @@ enum StateBenchmarks {
   private static let tenMillion = Result {
     let large = try ProcessCluster.connected()
     var memory = 0.0
-    for options in ["--fill", "--for 20s"] {
-      let client = try large.launch(
-        "client --cluster . load --keys 10000000 \(options) \(bundles)")
+    /// Returns the nodes' processor time for a write.
+    func run(_ options: String, on network: ProcessCluster) throws -> Double {
+      let before = (
+        time: network.processorTime,
+        requests: try network.awaitCaughtUp(0)["executedRequests"]?.real
+      )
+      let client = try network.launch("client --cluster . load \(options) \(bundles)")
       while client.exitCode == nil {
-        memory = (0..<4).map { large.memory(of: $0) }.reduce(memory, max)
+        memory = (0..<4).map { network.memory(of: $0) }.reduce(memory, max)
         Thread.sleep(forTimeInterval: 0.1)
       }
       try require(client.exitCode == 0, "the nodes executed nothing")
+      let requests =
+        try (network.awaitCaughtUp(0)["executedRequests"]?.real ?? 0) - (before.requests ?? 0)
+      return (network.processorTime - before.time) / (256 * requests)
     }
+    _ = try run("--keys 10000000 --fill", on: large)
+    // Long enough for merges of each size.
+    let growth: Pair = try (
+      run("--keys 10000000 --for 200s", on: large),
+      run("--keys 1000000 --for 40s", on: filled(1_000_000))
+    )
 
     let small = try filled(1_000)
     for network in [large, small] { try settle(network) }
@@ -136,7 +154,7 @@ enum StateBenchmarks {
     let began = Date()
     try large.addMember()
     try large.awaitCaughtUp(4)
-    return (memory: memory, restart: restart, join: -began.timeIntervalSinceNow)
+    return (memory: memory, growth: growth, restart: restart, join: -began.timeIntervalSinceNow)
   }
 
   /// Fails unless an old and a new client are served afterwards, and no repeated request runs again.

@@ -16,6 +16,8 @@ struct Attack {
   var reads = true
   /// If set, each connection sends one frame, and stops after this many bytes.
   var stopsAfter: Int?
+  /// If set, each connection sends one frame in each such period.
+  var pause: Micros?
   /// Receives the messages that the nodes send to a member.
   var hears: ((Message) -> Void)?
   /// The frame with a number.
@@ -124,8 +126,9 @@ final class Attacker: @unchecked Sendable {
       let frame = attack.frame(number)
       for connection in ready { connections.send(frame, over: connection) }
       sentBytes += frame.count * ready.count
+      if attack.pause != nil { break }
     }
-    loop.after(.milliseconds(1)) { [weak self] in self?.sendFrames() }
+    loop.after(attack.pause ?? .milliseconds(1)) { [weak self] in self?.sendFrames() }
   }
 
   /// A socket that connects from an address in 127.1.0.0/16. Honest clients have 127.0.0.1.

@@ -69,6 +69,9 @@ struct FaultyMember {
     return messages + forwarded + [
       Attack(name: "longest-frames", purpose: .bulk, connections: 1) { _ in longest },
       Attack(name: "tiny-operations", purpose: .bulk, connections: 1) { _ in tiny },
+      Attack(name: "compact-pre-prepare", purpose: .bulk, connections: 1) { number in
+        compactProposal(number, at: SequenceNumber(1 << 40)).encoded
+      },
     ]
   }
 
@@ -118,6 +121,9 @@ struct FaultyMember {
     case .status: return status(executed: SequenceNumber(executed.distance(after: 8)))
     case .fetchBlock:
       return .fetchBlock(sign(kind, sequence: executed, digest: latest.digest))
+    case .fetchRequests:
+      let all = MissingRequests(indices: Array(0..<genesis.parameters.blockRequestLimit))
+      return .fetchRequests(seal(kind, all, view: view, sequence: executed))
     case .fetchViewChanges:
       let name = ViewChangeQuery.Name(signer: 0, digest: vote.statement.digest)
       let query = ViewChangeQuery(wanted: Array(repeating: name, count: Bounds.wantedViewChanges))
@@ -156,6 +162,14 @@ struct FaultyMember {
     Block(
       height: sequence, previous: .zero, proposer: id, timestamp: genesis.timestamp, epoch: 0,
       requests: requests)
+  }
+
+  /// A proposal with many signatures to check, and one request to ask for.
+  private func compactProposal(_ number: UInt64, at sequence: SequenceNumber) -> Message {
+    let whole = block(number, at: sequence)
+    let compact = CompactBlock(whole, including: Array(whole.requests.dropFirst()))
+    return .compactPrePrepare(
+      seal(.prePrepare, compact, view: ownView(after: 1_000), sequence: sequence))
   }
 
   /// A proposal that takes many times its size in memory.

@@ -75,6 +75,7 @@ struct Floods {
       try await network.waitForCheckpoint(of: 3)
     }
     try await run("stranger") { Attack.ofClient(with: nil, in: $0, of: genesis) }
+    try await runLightAttack()
     for network in [attacked, control] { try network.run("network --cluster . restrict on") }
     try await run("client") { [permitted] in Attack.ofClient(with: permitted, in: $0, of: genesis) }
     try await run("refused") {
@@ -159,6 +160,30 @@ struct Floods {
     fflush(nil)
     for (index, process) in attacked.processes {
       try require(process.exitCode == nil, "r\(index) has died under \(name)")
+    }
+  }
+
+  /// The opposite of a flood: with two queries a second, a stranger tries to make a busy client rest.
+  private mutating func runLightAttack() async throws {
+    let name = "stranger/few-queries"
+    guard patterns.isEmpty || patterns.contains(where: name.contains) else { return }
+    let signer = Signer(try Ed25519.SecretKey.generate())
+    let attack = Attack(name: name, connections: 1, pause: .milliseconds(500)) {
+      [chain = attacked.folder.genesis.digest] in
+      Call.query(
+        Query(
+          number: $0, mode: .fast, content: KeyValueStore.values[[2]].question, signer: signer,
+          chain: chain)
+      ).encoded
+    }
+    let attacker = try Attacker(attack, on: attacked, as: nil)
+    let controlClient = honest.control
+    async let beside = controlClient.bulkWrites(for: Self.span)
+    let throughput = try await Double(honest.attacked.bulkWrites(for: Self.span)) / Double(beside)
+    attacker.stop()
+    print(Self.column(name, 32) + String(format: "%.2f for 512 concurrent writes", throughput))
+    if throughput < 0.5 {
+      failures.append("\(name): a busy client keeps \(throughput) of its throughput")
     }
   }
 

@@ -49,6 +49,16 @@ struct HonestClient: Sendable {
     }
   }
 
+  /// The number of writes that many concurrent tasks get through.
+  func bulkWrites(for span: Micros) async throws -> Int {
+    try await withThrowingTaskGroup(of: Int.self) { group in
+      for _ in 0..<512 {
+        group.addTask { try await measure([.write], for: span)[.write]?.count ?? 0 }
+      }
+      return try await group.reduce(0, +)
+    }
+  }
+
   func perform(_ call: Call) async throws {
     let row = KeyValueStore.values[Self.row]
     switch call {

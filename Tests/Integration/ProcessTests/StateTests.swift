@@ -73,7 +73,8 @@ extension Processes {
 
     // Red if a node votes for a checkpoint or installs a state before its pages are synced.
     @Test(
-      "Kills and power failures during checkpoints and transfers lose no acknowledged write", .sweep
+      "Kills and power failures during checkpoints, merges and transfers lose no acknowledged write",
+      .sweep
     )
     func interruptions() async throws {
       let cluster = try Self.cluster()
@@ -115,7 +116,13 @@ extension Processes {
     }
 
     private static func cluster() throws -> ProcessCluster {
-      try ProcessCluster(4) { ($0.checkpointInterval, $0.window) = (8, 16) }
+      try ProcessCluster(4) { parameters in
+        parameters.checkpointInterval = 8
+        parameters.window = 16
+        // This light load then has the proposals, runs and merges of a heavy one.
+        parameters.digestThreshold = 0
+        parameters.runThreshold = 0
+      }
     }
 
     /// Lets a node fall behind and start again, until its fuse blows during a transfer.
@@ -171,7 +178,9 @@ private final class StateWriter: Sendable {
       group.addTask { [self] in
         var draw = Draw(seed: 2)
         while !isOver.enter({ $0 }) {
-          let numbers = (0..<4).map { _ in draw.integer(in: 0...count - 1) }
+          let numbers = (0..<(ProcessCluster.isLong ? 32 : 4)).map { _ in
+            draw.integer(in: 0...count - 1)
+          }
           try await write(numbers, version: draw.next())
         }
       }

@@ -34,6 +34,11 @@ extension LedgerCommand {
     let chain = try network.genesisAlone().digest
     let transition = try StateTransition(
       height: later.block, from: earlier.ledger.state, to: later.ledger.state, chain: chain)
+    guard transition.after == later.ledger.root else {
+      throw Diagnostic(
+        "the ledger stores its state in runs, so no transition leads to its certified root",
+        remedy: "create ledgers that need transitions without setting run-threshold")
+    }
     guard earlier.block <= later.block, (try? transition.check(on: chain)) != nil else {
       throw Diagnostic(
         "the second state doesn't follow the first",

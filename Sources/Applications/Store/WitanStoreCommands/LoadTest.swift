@@ -5,7 +5,7 @@ import WitanProgram
 import WitanStore
 import WitanText
 
-/// `witan client load`: clients that each send one request after the other.
+/// `witan client load`: clients whose tasks each make one call after the other.
 package struct LoadTest: Sendable {
   /// The results of one or all clients.
   struct Tally: Sendable {
@@ -31,6 +31,7 @@ package struct LoadTest: Sendable {
 
   struct Options: Sendable {
     var clients = 16
+    var tasks = 1
     var size: UInt64 = 128
     var bundle = 1
     var sharing = 1
@@ -40,15 +41,16 @@ package struct LoadTest: Sendable {
   }
 
   private static let parameters: [Parameter<Options>] = [
-    .option("clients", \.clients, .integer(1...10_000), "number of clients"),
+    .option("clients", \.clients, .integer(1...10_000), "number of clients, each with its own key"),
+    .option("tasks", \.tasks, .integer(1...10_000), "number of tasks that use each client"),
     .option(
       "sharing", \.sharing, .integer(1...ApplicationClient<KeyValueStore>.sharingLimit),
       "number of clients that share connections"),
     .option("size", \.size, .size(1...(1 << 20)), "size of each value"),
-    .option("bundle", \.bundle, .integer(1...4_096), "number of operations in each request"),
+    .option("bundle", \.bundle, .integer(1...4_096), "number of operations in each call"),
     .option(
       "keys", \.keys, .integer(1...1_000_000_000),
-      "number of keys to choose from at random (default: each client repeats its own)"),
+      "number of keys to choose from at random (default: each task repeats its own)"),
     .flag("fill", \.fills, "write each of the --keys once, in order, however long that takes"),
     .option("for", \.duration, .duration(.milliseconds(100)...Micros.seconds(86_400)), "duration"),
   ]
@@ -58,7 +60,7 @@ package struct LoadTest: Sendable {
     examples: [
       Example("witan client --cluster net load --clients 1", "measures the latency"),
       Example(
-        "witan client --cluster net load --clients 64 --bundle 16", "measures the throughput"),
+        "witan client --cluster net load --clients 1 --tasks 1024", "measures the throughput"),
       Example(
         "witan client --cluster net load --keys 1000000 --fill --bundle 256", "makes a large state"),
     ]
@@ -66,6 +68,11 @@ package struct LoadTest: Sendable {
     try network.expect(StoreApplication.self)
     guard !options.fills || options.keys != nil else {
       throw Diagnostic("--fill needs --keys", remedy: "give the number of keys to write")
+    }
+    guard options.clients * options.tasks <= 100_000 else {
+      throw Diagnostic(
+        "--clients and --tasks give \(options.clients * options.tasks) tasks",
+        remedy: "use at most 100000 in all")
     }
     return try LoadTest(options: options, network: network).run(output)
   }
@@ -103,15 +110,15 @@ package struct LoadTest: Sendable {
       let duration = options.fills ? .seconds(7 * 86_400) : options.duration
       let end = start + duration.rawValue * 1_000
       await withTaskGroup(of: Tally?.self) { group in
-        for (number, client) in clients.enumerated() {
-          group.addTask { await use(client, number, until: end) }
+        for number in 0..<clients.count * options.tasks {
+          group.addTask { await use(clients[number / options.tasks], number, until: end) }
         }
         // Requests that are open at the end are given up after the time-out.
         group.addTask {
           try? await Task.sleep(for: .microseconds((duration + network.timeout).rawValue))
           return nil
         }
-        var open = clients.count
+        var open = clients.count * options.tasks
         for await tally in group {
           if let tally { total += tally }
           open = tally == nil ? 0 : open - 1
@@ -140,10 +147,10 @@ package struct LoadTest: Sendable {
     throw Diagnostic.environment("no operation was executed", remedy: "see witan client status")
   }
 
-  /// The numbers of the keys in a client's next request.
-  private func nextKeys(of client: Int) -> [Int] {
+  /// The numbers of the keys in a task's next call.
+  private func nextKeys(of task: Int) -> [Int] {
     let bundle = options.bundle
-    guard let keys = options.keys else { return Array(client * bundle..<(client + 1) * bundle) }
+    guard let keys = options.keys else { return Array(task * bundle..<(task + 1) * bundle) }
     guard options.fills else {
       var draw = Draw(seed: .random(in: 0 ... .max))
       return (0..<bundle).map { _ in draw.integer(in: 0...keys - 1) }

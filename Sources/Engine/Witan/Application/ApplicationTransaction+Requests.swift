@@ -5,9 +5,10 @@ extension ApplicationTransaction {
   /// Returns the request's results. Separate calls run in order until the reply is full, the budget is used
   /// up, or one has claims. The client sends the rest again, and those that were deferred.
   mutating func run(
-    _ request: Request, of application: App, in block: BlockInput, within budget: Int,
+    _ request: Request, of application: App, in block: BlockInput, within budget: Int?,
     proofs: (any ProofPolicy)?
   ) -> [UInt8] {
+    guard let budget else { return CallResult.aborted(.deferred).encoded }
     let operations = request.operations
     isCommand = true
     state.meter.budget = budget
@@ -31,7 +32,7 @@ extension ApplicationTransaction {
   /// Runs operations as one transaction, and returns their results. Changes nothing, and returns nil,
   /// if they need another request.
   private mutating func run(
-    _ operations: ArraySlice<[UInt8]>, of application: App, in block: BlockInput, room: Int
+    _ operations: Slice<Request.Operations>, of application: App, in block: BlockInput, room: Int
   ) -> [UInt8]? {
     var results = ByteWriter()
     var count = 0

@@ -108,8 +108,9 @@ public struct Deployment: Sendable {
 
   public var snapshot: Snapshot { Snapshot(state) }
 
-  /// The root of the state. A genesis names that of the first state. Zero if the state is damaged.
-  public var root: Digest { (try? state.root) ?? .zero }
+  /// The digest of the state's rows, however they are stored. A genesis names that of the first state. Zero if the
+  /// state is damaged.
+  public var root: Digest { (try? state.mergedRoot) ?? .zero }
 
   package mutating func restore(_ state: StateMap) {
     self.state = state
@@ -172,6 +173,9 @@ public struct Deployment: Sendable {
   }
 
   // MARK: Admission
+
+  /// Whether some revision may charge a fee for each request.
+  var chargesRequests: Bool { revisions.contains { $0.blocks != nil } }
 
   func makeQueue() -> any RequestQueue { revisions[0].admission?.makeQueue() ?? ClientTurns() }
 
@@ -299,7 +303,8 @@ public struct Deployment: Sendable {
       range.isValid, range.isPublic
     else { return nil }
     do {
-      return CallResult(try RowList(range, limit: limit, in: state), limit: .max).encoded
+      return CallResult(try RowList(range, limit: limit, in: state.countingPages), limit: .max)
+        .encoded
     } catch let error as Aborted { return CallResult.aborted(error).encoded }
   }
 

@@ -51,7 +51,7 @@ extension ReplicatedApplication {
   }
 
   static func isShared(_ request: Request) -> Bool {
-    request.operations.first == Request.separateCalls && settings.sharesRequests
+    request.hasSeparateCalls && settings.sharesRequests
   }
 
   func firstState() throws -> StateMap {
@@ -91,19 +91,29 @@ extension ReplicatedApplication {
     }
   }
 
-  /// Gives each request a transaction and a budget. `run` returns its results.
+  /// Gives each request a transaction, and a budget unless its calls must wait. `run` returns its results.
   fileprivate static func runRequests(
     of block: BlockInput, on state: inout StateMap, into output: inout BlockOutput,
-    run: (Request, _ budget: Int, inout Transaction) -> [UInt8]
+    run: (Request, _ budget: Int?, inout Transaction) -> [UInt8]
   ) {
     var budget = BlockBudget(of: block)
     var events: [Event] = []
+    let hasChains = block.requests.contains(where: \.isChained)
+    // The clients whose last request has left calls for another one. Their chained calls must not overtake those.
+    var interrupted: Set<PublicKey> = []
     for request in block.requests {
       events += lend(
         &state, to: request.client, in: block.header.height, at: block.header.timestamp,
         salt: request.digest
       ) { tx in
-        let reply = run(request, budget.next(), &tx)
+        let mayRun = !request.isChained || !interrupted.contains(request.client)
+        let share = budget.next()
+        let reply = run(request, mayRun ? share : nil, &tx)
+        if hasChains, !request.isCompleted(by: reply) {
+          interrupted.insert(request.client)
+        } else {
+          interrupted.remove(request.client)
+        }
         output.replies.append(reply)
         budget.spend(tx.state.meter.cost)
         output.costs.append(tx.state.meter.cost)

@@ -9,6 +9,8 @@ package struct RowList: Codable, Sendable {
 
   /// The rows that an index finds are scattered, and each adds its own pages to a proof.
   private static let indexLimit = 32
+  /// The size of a proof from which it gets no further row. Runs may multiply the pages that each row needs.
+  private static let proofLimit = 384 << 10
 
   package init() {}
 
@@ -19,7 +21,8 @@ package struct RowList: Codable, Sendable {
     var size = 0
     while let row = try reader.next() {
       size += row.key.count + row.value.count + (row.entry?.count ?? 0) + 64
-      hasMore = !keys.isEmpty && (keys.count >= limit || size > Bounds.rowBytes)
+      let isFull = size > Bounds.rowBytes || state.reader.loggedBytes > Self.proofLimit
+      hasMore = !keys.isEmpty && (keys.count >= limit || isFull)
       if hasMore { return }
       keys.append(row.key)
       values.append(row.value)

@@ -48,7 +48,7 @@ public struct ClientEngine: Sendable {
     var query: UInt64?
   }
 
-  /// The session's tags for the shared request and the shared fast read. Single reads have higher ones.
+  /// The session's tags for the shared requests, which end in order, and the shared fast read. Single reads have higher ones.
   private static let requestTag: UInt64 = 1
   private static let rowsTag: UInt64 = 2
   /// A connected replica loses a request only under overload, and an earlier repetition would add to that.
@@ -67,8 +67,8 @@ public struct ClientEngine: Sendable {
   private var lastQuery = Self.rowsTag
   /// The latest certified state that was read. Later reads don't go back behind it.
   private var certified: SequenceNumber = 0
-  /// The present request, and when it went to the replicas that have neither replied nor disconnected since.
-  private var inTransit: (request: Digest, since: [ReplicaID: Micros]) = (.zero, [:])
+  /// The latest requests, and when each went to the replicas that have neither replied nor disconnected since.
+  private var inTransit: [(request: Digest, since: [ReplicaID: Micros])] = []
 
   private var timeouts = Deadlines()
   private var pauses = Deadlines()
@@ -126,10 +126,13 @@ public struct ClientEngine: Sendable {
     case .call(let call, let tag, let timeout): begin(call, tag: tag, timeout: timeout)
     case .cancel(let tag): cancel(tag)
     case .reply(let reply):
-      if session.awaits(reply) { inTransit.since[reply.signer] = nil }
+      if let index = inTransit.firstIndex(where: { $0.request == reply.body.request }) {
+        inTransit[index].since[reply.signer] = nil
+      }
       feed(.reply(reply))
     case .answer(let answer): feed(.answer(answer))
-    case .disconnected(let replica): inTransit.since[replica] = nil
+    case .disconnected(let replica):
+      for index in inTransit.indices { inTransit[index].since[replica] = nil }
     case .alarm: fireTimers()
     }
     sendShared()
@@ -193,13 +196,15 @@ public struct ClientEngine: Sendable {
     actions.append(.finished(tag: tag, result))
   }
 
-  /// Sends the waiting calls, unless the previous ones are still on their way.
+  /// Sends the waiting calls, unless they must wait for the previous ones.
   private mutating func sendShared() {
     if let operations = rows.nextRequest(byteLimit: 32 << 10, at: now.uptime) {
       feed(.read(tag: Self.rowsTag, question: Reading.question(for: operations), .fast()))
     }
     let limit = sharesRequests ? Int(session.parameters.requestByteLimit) : 0
-    if let operations = requests.nextRequest(byteLimit: limit, at: now.uptime) {
+    while let operations = requests.nextRequest(
+      byteLimit: limit, canChain: session.canChain, at: now.uptime)
+    {
       // Another client may have used this key since the last request.
       session.skipNumbers(below: now.timeOfDay.rawValue)
       feed(.submit(tag: Self.requestTag, operations: operations))
@@ -269,8 +274,6 @@ public struct ClientEngine: Sendable {
   }
 
   private mutating func perform(_ effects: [ClientSession.Effect]) {
-    var receipt: Receipt?
-    var proof: RowProof?
     for effect in effects {
       switch effect {
       case .broadcast(let request): broadcast(request)
@@ -280,30 +283,39 @@ public struct ClientEngine: Sendable {
         timers.removeAll { $0.timer.purpose == timer.purpose }
         timers.append((timer, now.uptime + span))
       case .cancelTimer(let purpose): timers.removeAll { $0.timer.purpose == purpose }
-      case .receipt(_, let signed): receipt = signed
-      case .proof(let pages): proof = pages
       case .enteredEpoch(let epoch, let members): actions.append(.enteredEpoch(epoch, members))
       case .congested(let refusal): actions.append(.congested(refusal))
       case .report(let replica, let fault): actions.append(.ignored(replica, fault))
-      case .relieved, .finished: break
+      case .relieved, .receipt, .proof, .finished: break
       }
     }
     // Last, so that a caller sees the members that its own call has revealed.
-    for case .finished(let tag, let completion) in effects {
-      finish(tag, completion.result, receipt, proof)
+    var receipt: Receipt?
+    var proof: RowProof?
+    for effect in effects {
+      switch effect {
+      case .receipt(_, let signed): receipt = signed
+      case .proof(let pages): proof = pages
+      case .finished(_, .skipped): requests.skip()
+      case .finished(let tag, let completion): finish(tag, completion.result, receipt, proof)
+      default: break
+      }
     }
   }
 
   private mutating func broadcast(_ request: Request) {
-    if inTransit.request != request.digest { inTransit = (request.digest, [:]) }
+    let known = inTransit.firstIndex { $0.request == request.digest }
+    var times = known.map { inTransit.remove(at: $0).since } ?? [:]
     var waiting: [ReplicaID] = []
     for replica in session.members.members.map(\.id) {
-      if let since = inTransit.since[replica], now.uptime - since < Self.patience {
+      if let since = times[replica], now.uptime - since < Self.patience {
         waiting.append(replica)
       } else {
-        inTransit.since[replica] = now.uptime
+        times[replica] = now.uptime
       }
     }
+    if inTransit.count == Bounds.chainedRequests { inTransit.removeFirst() }
+    inTransit.append((request.digest, times))
     actions.append(.broadcast(.request(request), except: waiting))
   }
 
@@ -353,7 +365,7 @@ extension ClientSession.Completion {
     case .executedWithoutResult(let block): .failure(.resultTooLong(at: block))
     case .declined(let reason): .failure(.declined(reason: reason))
     case .superseded: .failure(.superseded)
-    case .unknown: .failure(.unknown)
+    case .unknown, .skipped: .failure(.unknown)
     case .unanswered(let refusal): .failure(.unanswered(refusal))
     case .notTaken(let objection): .failure(.notSent(objection))
     }

@@ -1,12 +1,12 @@
 /// The messages of a `ClientEngine`, and their quorums. It has bundles of operations executed exactly once,
 /// and reads the state. It doesn't trust any single replica, and none can block it.
 ///
-/// There is one request at a time; the engine keeps the others. The effect of each input:
+/// The session waits for one request at a time. A few chained ones may follow it, and the engine keeps the others. The effect of each input:
 ///
 /// ```
 /// input           idle             probing                    requesting
 /// --------------  ---------------  -------------------------  -----------------------------------
-/// submit          probes, or       refused                    refused
+/// submit          probes, or       refused                    sends a chained request
 ///                 sends a request
 /// reply           ignored          with a quorum: sends the   with a quorum of equal ones:
 ///                                  request                    finished
@@ -61,6 +61,8 @@ package struct ClientSession: Sendable {
   // Requests.
   var phase: Phase = .idle
   var number: UInt64
+  /// The requests with the next numbers, which are chained to the present one.
+  var followers: [Follower] = []
   /// The latest probe: a request that is never valid, because no sequence is that low. Every replica refuses
   /// it, and its reply contains the last sequence that it executed, and the last number of this key.
   var probe: Request?
@@ -124,7 +126,7 @@ package struct ClientSession: Sendable {
 
   /// The number of bundles and reads in progress.
   package var unfinished: Int {
-    var count = reads.count
+    var count = reads.count + followers.count
     if case .idle = phase {} else { count += 1 }
     return count
   }
@@ -140,7 +142,8 @@ package struct ClientSession: Sendable {
     return switch phase {
     case .idle: ofReads
     case .probing(let bundle): ofReads + [bundle.tag]
-    case .requesting(let outstanding): ofReads + [outstanding.bundle.tag]
+    case .requesting(let outstanding):
+      ofReads + [outstanding.bundle.tag] + followers.map(\.bundle.tag)
     }
   }
 
@@ -183,6 +186,7 @@ package struct ClientSession: Sendable {
       // members can't make a client send faster.
       unansweredRepetitions = heard > heardBefore ? 0 : unansweredRepetitions + 1
       sendRequest(into: &effects)
+      repeatFollowers(into: &effects)
       followEpochsIfUnconfirmed(into: &effects)
     case .read(let number):
       guard let index = reads.firstIndex(where: { $0.query.number == number }),
@@ -232,7 +236,9 @@ package struct ClientSession: Sendable {
     lastNumbers = [:]
     confirmations = [:]
     if case .requesting(let outstanding) = phase,
-      outstanding.request.footprint > parameters.requestByteLimit
+      ([outstanding.request] + followers.map(\.request)).contains(where: {
+        $0.footprint > parameters.requestByteLimit
+      })
     {
       // The limit was lowered, and replicas drop the request without a reply.
       abandon(outstanding.bundle.tag, into: &effects)

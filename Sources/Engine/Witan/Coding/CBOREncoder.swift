@@ -89,9 +89,10 @@ struct CBOREncoder: Encoder {
   private let index: Int
   private let depth: Int
 
-  static func encode(_ value: some Encodable, depth: Int = 0) throws -> [UInt8] {
+  static func encode<Value: Encodable>(_ value: Value, depth: Int = 0) throws -> [UInt8] {
     var bytes: [UInt8] = []
-    bytes.reserveCapacity(24)
+    bytes.reserveCapacity(
+      24 + (Value.self == [UInt8].self ? unsafeBitCast(value, to: [UInt8].self).count : 0))
     if !bytes.append(scalar: value) {
       let output = CBOROutput()
       try Self(output: output, index: 0, depth: depth + 1).fill(with: value)

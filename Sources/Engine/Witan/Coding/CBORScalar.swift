@@ -25,6 +25,8 @@ extension [UInt8] {
   mutating func append<Value>(scalar value: Value) -> Bool {
     if Value.self == UInt64.self {
       UInt64.append(value, to: &self)
+    } else if Value.self == [UInt8].self {
+      [UInt8].append(value, to: &self)
     } else if Value.self == PublicKey.self {
       PublicKey.append(value, to: &self)
     } else if let type = Value.self as? any CBORScalar.Type {

@@ -49,6 +49,7 @@ extension [UInt8] {
       unsafeBitCast(key, to: type).append(toKey: &self)
     }
     if Key.self == PublicKey.self { return open(PublicKey.self) }
+    if Key.self == [UInt8].self { return open([UInt8].self) }
     if let type = Key.self as? any OrderedKey.Type { return open(type) }
     self += (try? CBOR.encode(key)) ?? Self(repeating: 0, count: StateMap.keyLimit)
   }
@@ -105,7 +106,11 @@ extension PublicKey: OrderedKey {}
 /// A zero ends the bytes. Zeros and ones among them are written as 1 1 and 1 2.
 extension [UInt8]: OrderedKey {
   public func append(toKey bytes: inout [UInt8]) {
-    for byte in self { if byte < 2 { bytes += [1, byte + 1] } else { bytes.append(byte) } }
+    if contains(where: { $0 < 2 }) {
+      for byte in self { if byte < 2 { bytes += [1, byte + 1] } else { bytes.append(byte) } }
+    } else {
+      bytes += self
+    }
     bytes.append(0)
   }
 

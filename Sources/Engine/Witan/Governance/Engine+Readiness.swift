@@ -10,7 +10,7 @@ extension Engine {
       (revisions + [Int(replica.parameters.revision)]).contains(Int(pending.parameters.revision))
     else { return }
     let operations = [Directive.ready(pending.encodedDigest).operation]
-    if let readiness, readiness.operations == operations,
+    if let readiness, readiness.operations.elementsEqual(operations),
       sessions.judge(readiness, at: replica.executed.next) == .run
     {
       guard replica.rounds.number.isMultiple(of: 8) else { return }

@@ -52,8 +52,7 @@ package enum Directive: Codable {
 
 extension Request {
   package var isDirective: Bool {
-    operations.count == 1 && operations[0].first == 0xFE
-      && operations[0].starts(with: Directive.prefix)
+    operations.count == 1 && operations.slice(at: 0).starts(with: Directive.prefix)
   }
 }
 

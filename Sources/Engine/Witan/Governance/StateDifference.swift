@@ -4,7 +4,8 @@ package struct StateDifference: Equatable, Sendable {
   package let checkpoint: SequenceNumber
   /// The first block with different writes or results, if both journals show it.
   package let block: SequenceNumber?
-  /// The first key with different values. It is the engine's if the application's states are equal.
+  /// The first key with different values. It is the engine's if the application's states are equal. It is empty
+  /// if all rows are equal, but one replica has made writes that changed nothing.
   package let key: [UInt8]
   package let isApplications: Bool
   /// Its two values; nil where it is absent.

@@ -230,9 +230,8 @@ public struct Succession {
     guard let state = hosted.freeze(asksForMembers: false)?.state, reader.failures == 0 else {
       throw StateFault.storeLost
     }
-    var added = MemoryPages()
-    let roots = try [state, sessions.state].map { try $0.save { added.write([$0], deleting: []) } }
-    for root in roots { try StateMap.visit(root, in: AllPages(sources: [added, pages]), save) }
+    // As single trees, so that the roots don't depend on the checkpoint from which the blocks were executed.
+    let roots = try [state, sessions.state].map { try $0.export(save) }
     // No number of a known block is used again.
     let summary = CheckpointSummary(
       sequence: max(lastKept, lastKnown).next, lastBlock: genesis.digest, timestamp: timestamp,

@@ -154,7 +154,8 @@ extension CheckingQueue {
     -> Micros
   {
     var signatures = 1
-    if !source.isClient, frame.count > 1, let kind = StatementKind(rawValue: frame[1]),
+    if !source.isClient, frame.count > 1,
+      let kind = frame[1] == Message.compactTag ? .prePrepare : StatementKind(rawValue: frame[1]),
       kind != .chunk
     {
       // The requests of a decided block aren't checked.

@@ -64,7 +64,8 @@ extension Engine {
     // Charged as a forwarded request.
     case .request: break
     // The replica accepts only a bounded number of these for each block, or for each of its own questions.
-    case .prePrepare, .prepare, .commit, .block, .decision, .chunk:
+    case .prePrepare, .compactPrePrepare, .fetchRequests, .prepare, .commit, .block, .decision,
+      .chunk:
       guard effects.hasRefused else { return accounts.record(work, of: member, at: now.uptime) }
       accounts.charge(work, to: member, at: now.uptime)
     // A new-view may name the view-changes of a whole quorum, which the replica then fetches.
@@ -91,6 +92,14 @@ extension Engine {
     case .prePrepare(let sealed), .block(let sealed): bytes = sealed.body.footprint
     case .decision(let sealed): bytes = sealed.body.block.footprint
     case .chunk(let sealed): bytes = sealed.body.byteCount
+    // Not the member, but the clients have caused this one.
+    case .compactPrePrepare(let sealed):
+      for request in sealed.body.included {
+        if let sender = mempool.sender(of: request.digest) {
+          accounts.recordMiss(of: sender.owner, at: now.uptime)
+        }
+      }
+      return
     default: return
     }
     accounts.charge(WorkAccounts.work(forBytes: bytes), to: .replica(member), at: now.uptime)
@@ -98,7 +107,8 @@ extension Engine {
 
   private mutating func record(_ message: Message, of member: WorkAccount.Owner) {
     switch message {
-    case .prePrepare, .prepare, .commit, .checkpoint: accounts[member].lastVote = now.timeOfDay
+    case .prePrepare, .compactPrePrepare, .prepare, .commit, .checkpoint:
+      accounts[member].lastVote = now.timeOfDay
     case .status(let status): accounts[member].clockOffset = status.body.time - now.timeOfDay
     default: break
     }

@@ -154,12 +154,23 @@ extension Engine {
 
   /// Whether the executed state may answer a fast read.
   ///
-  /// It must not be older than what this replica had executed in an earlier run, because clients may have
+  /// It must not be older than what this replica may have executed in an earlier run, because clients may have
   /// its replies to those blocks. Nor may it be older than the stable checkpoint, which a new member may not
   /// have fetched yet. If the epoch may have ended with it, other members may have written since.
   private var hasLatestState: Bool {
-    replica.executed >= max(executedBefore, replica.position.low)
+    replica.executed >= max(executedBefore, doubtful.last, replica.position.low)
       && replica.position.continues(after: replica.executed)
+  }
+
+  /// Whether the state is as recent as any that this replica has had. A locked block that a later view has dropped
+  /// was never executed.
+  var hasReachedEarlierState: Bool {
+    let next = replica.executed.next
+    guard replica.executed < doubtful.last else { return replica.executed >= executedBefore }
+    return replica.executed >= executedBefore && replica.phase == .active
+      && replica.window.contains(next)
+      && replica.window[next].proposal == nil && replica.window[next].lock?.isDecided != true
+      && !replica.window[next].isDecided
   }
 
   private mutating func refuse(_ query: Query, _ refusal: Refusal, on connection: UInt64) {

@@ -11,12 +11,18 @@ extension Engine {
   mutating func receive(
     _ request: Request, isForwarded: Bool, paidBy sender: WorkAccount.Owner? = nil
   ) {
+    // Last, so that the mempool has the request when its block is accepted.
+    defer { if !incomplete.isEmpty { completeProposals(with: request) } }
     // A successor network executes the blocks after a split again, and may get other results.
     guard replica.isServing, !replica.checkpoints.isHopeless else {
       return refuse(request, .notServing, isForwarded)
     }
     switch sessions.judge(request, at: replica.executed.next) {
-    case .run: break
+    case .run:
+      // A request that comes too early in its block doesn't run, and would take its place without paying a fee.
+      guard acceptsEarlyRequests || sessions.isInOrder(request) else {
+        return refuse(request, .outOfOrder, isForwarded)
+      }
     case .refused(.notServing): return recordDamage()
     case .refused(let refusal): return refuse(request, refusal, isForwarded)
     case .repeated(let outcome, let sequence):
@@ -59,8 +65,27 @@ extension Engine {
     report(.refused(refusal))
     guard !isForwarded else { return }
     if refusals.sequence != replica.executed || refusals.bodies.count == 256 { sendRefusals() }
-    refusals.bodies.append(
-      sessions.reply(refusing: request, because: hasOutdatedSessions ? .notServing : refusal))
+    refusals.bodies.append(reply(refusing: request, because: refusal))
+  }
+
+  private func reply(refusing request: Request, because refusal: Refusal) -> ReplyBody {
+    guard !hasOutdatedSessions, refusal != .notServing else {
+      return sessions.reply(refusing: request, because: .notServing)
+    }
+    guard let last = doubtfulNumber(covering: request) else {
+      return sessions.reply(refusing: request, because: refusal)
+    }
+    // A probe asks only which numbers may have been used.
+    return request.number == 0
+      ? ReplyBody(stale: request, after: max(last, sessions.nextNumber(of: request.client) &- 1))
+      : sessions.reply(refusing: request, because: .notServing)
+  }
+
+  /// Nil unless this request, or a later one of its client, may have run before the restart.
+  private func doubtfulNumber(covering request: Request) -> UInt64? {
+    doubtful.lastNumber(of: request.client, after: replica.executed).flatMap {
+      $0 >= request.number ? $0 : nil
+    }
   }
 
   /// Whether the state lacks blocks that this replica has replied to, or that are certified. Such a state can't
@@ -84,7 +109,9 @@ extension Engine {
     let isProposed = mempool.isProposed(digest)
     for proof in mempool[proofsOf: digest].statements { keepEarly(proof, from: proof.signer) }
     mempool.remove(digest)
-    guard !isProposed, !hasOutdatedSessions else { return }
+    guard !isProposed, !hasOutdatedSessions, doubtfulNumber(covering: request) == nil else {
+      return
+    }
     reply([ReplyBody(declining: request, reason: reason)], at: replica.executed)
   }
 
@@ -126,6 +153,8 @@ extension Engine {
     let (overdue, void) = mempool.overdue(
       at: now.uptime, after: replica.pacemaker.retransmission, again: replica.viewTimeout / 2,
       among: replica.members.count, isLeaderBusy: replica.nextToPropose == nil,
+      hasProgress: replica.firstUndecided > next
+        || now.uptime - replica.pacemaker.progressAt < replica.viewTimeout,
       isVoid: { sessions.judge($0, at: next) != .run })
     if !void.isEmpty { ask(.withdraw(void)) }
     for request in overdue.requests {

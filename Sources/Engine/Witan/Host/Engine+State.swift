@@ -99,7 +99,7 @@ extension Engine {
     }
     let members = sessions.governance.members
     sessions.flush()
-    sessions.state.freeze(as: header.height.rawValue)
+    sessions.state.freeze(as: header.height.rawValue, runThreshold: Int(execution.runThreshold))
     unsaved.append(
       UnsavedCheckpoint(
         header: header, maps: [application, sessions.state], members: members,

@@ -66,9 +66,14 @@ package struct Engine: Sendable {
   var refusals: (bodies: [ReplyBody], sequence: SequenceNumber) = ([], 0)
   /// The limits of the next block.
   private var room = (count: 0, bytes: 0)
-  /// The last sequence that may have been executed, also before this run or before the state was
+  /// The last sequence that is known to have been executed, also before this run or before the state was
   /// replaced. Clients may have received replies up to there.
   var executedBefore: SequenceNumber
+  let doubtful: DoubtfulBlocks
+  /// Whether a chained request is accepted before the one that it follows has run.
+  var acceptsEarlyRequests = true
+  /// The leader's proposals of which some requests are missing, oldest first.
+  var incomplete: [IncompleteProposal] = []
   /// The last block that was applied to the present sessions. At a checkpoint, the replica counts it a little later.
   var lastApplied: SequenceNumber = 0
 
@@ -122,6 +127,7 @@ package struct Engine: Sendable {
       initial: records.isEmpty ? replica.progress : Gate.Progress())
     gate.byteLimit = replica.parameters.queueBytes
     executedBefore = recovery.lastDecided
+    doubtful = DoubtfulBlocks(in: recovery)
     saved = recovery.foundation?.summary
     outputs += [
       .adopted(replica.position), .installed(lastBlock: replica.lastBlock, replica.executed),
@@ -172,6 +178,7 @@ package struct Engine: Sendable {
       if case .rewrite = write { replica.pacemaker.rewrite = (now.uptime, nil) }
       return .act(write)
     }
+    accounts.awaitsRequests = !incomplete.isEmpty
     if checks.isUsed,
       let check = checks.next(for: &replica, beside: mempool, charging: &accounts, at: now.uptime)
     {
@@ -179,7 +186,9 @@ package struct Engine: Sendable {
     }
     alarm = replica.timers.first?.due
     if let rested = accounts.alarm { alarm = min(alarm ?? rested, rested) }
-    return nil
+    guard !incomplete.isEmpty else { return nil }
+    if let due = fetchMissingRequests() { alarm = min(alarm ?? due, due) }
+    return gate.next()
   }
 
   /// Passes an input to the replica and performs its effects.
@@ -214,7 +223,7 @@ package struct Engine: Sendable {
     case .send(let message, let receiver):
       if isTraced { outputs.append(.message(message, to: receiver)) }
       if let receiver { charge(for: message, requestedBy: receiver) }
-      add(.act(.send(message, to: receiver)))
+      add(.act(.send(receiver == nil ? compacted(message) : message, to: receiver)))
     case .adopted(let position): if isTraced { outputs.append(.adopted(position)) }
     case .report(let report): add(.act(.report(report)))
     case .ask(let question):
@@ -294,7 +303,7 @@ package struct Engine: Sendable {
     now = Moment(max(now.uptime, moment.uptime), timeOfDay: moment.timeOfDay)
     receive(message)
     recordDemand()
-    return gate.hasWork || checks.isUsed || fetching != nil
+    return gate.hasWork || checks.isUsed || fetching != nil || !incomplete.isEmpty
       || alarm != replica.timers.first?.due
   }
 
@@ -305,6 +314,9 @@ package struct Engine: Sendable {
     } else if case .proved(let signed) = message.value {
       receive(proved: signed, from: sender)
     } else if !gate.isFull, !isStoreBehind {
+      if case .compactPrePrepare(let proposal) = message.value {
+        return receive(proposal, as: message)
+      }
       feed(.message(message))
       if isTraced, case .manifest(let manifest) = message.value,
         let offer = manifest.body.certificate,
@@ -322,6 +334,7 @@ package struct Engine: Sendable {
   mutating func fire(_ timer: Timer) {
     if timer == .status || timer == .progress { assessLeader() }
     if timer == .status {
+      gate.beginRound()
       reportReadiness()
       repeatProofs()
       assessNeedForBlock()
@@ -331,7 +344,7 @@ package struct Engine: Sendable {
 
   // MARK: The application's responses
 
-  /// `time` has passed since the previous event, which is how long an execution took.
+  /// `time` has passed since the previous event, which is how long an execution on this thread took.
   mutating func respond(_ response: Response, after time: Micros = 0) {
     switch response {
     case .admitted(let digest):
@@ -354,7 +367,7 @@ package struct Engine: Sendable {
       recordDemand()
       feed(.proposal(requests))
     case .validated: feed(.response(response))
-    case .executed(let result): finish(result, after: time)
+    case .executed(let result): finish(result, after: result.time ?? time)
     case .answered(let ticket, let result): answer(ticket, result)
     case .damaged(let question): recordDamage(in: question)
     }

@@ -14,6 +14,7 @@ public struct Execution: Sendable {
   /// Nil unless a ``NetworkChange`` or ``Succession`` has taken effect before this block.
   package var terms: Terms?
   var budgets = (request: Parameters().requestBudget, block: Parameters().blockBudget)
+  var runThreshold = Parameters().runThreshold
 
   /// A class, so that executions stay small.
   package final class Terms: Sendable {
@@ -66,6 +67,11 @@ struct ExecutionPlan: Sendable {
       if let number = ranHere[request.client], request.number <= number {
         treatment = .refused(.stale)
       }
+      if treatment == .run, request.isChained,
+        !(ranHere[request.client].map { $0 + 1 == request.number } ?? sessions.isInOrder(request))
+      {
+        treatment = .refused(.outOfOrder)
+      }
       if treatment == .run, !isAlone { ranHere[request.client] = request.number }
       if treatment != .run, treatments.isEmpty {
         treatments = Array(repeating: .run, count: requests.count)
@@ -87,7 +93,8 @@ struct ExecutionPlan: Sendable {
       asksForMembers: isCheckpoint && parameters.epochLength > 0,
       awaited: sessions.governance.awaited.map(\.id),
       terms: isNew ? Execution.Terms(sessions.governance) : nil,
-      budgets: (parameters.requestBudget, parameters.blockBudget))
+      budgets: (parameters.requestBudget, parameters.blockBudget),
+      runThreshold: parameters.runThreshold)
   }
 
   /// Records the application's results in the sessions, executes directives, and returns the replies.

@@ -113,6 +113,7 @@ public struct Host: Sendable {
       replica, sessions, recovering: records, recovery, nonce: nonce ?? now.timeOfDay.rawValue,
       at: now)
     engine.revisions = application.revisionNumbers
+    engine.acceptsEarlyRequests = !application.chargesRequests
   }
 
   // MARK: State
@@ -241,7 +242,7 @@ public struct Host: Sendable {
     return hosted.claims.nextQuestion().map { .act(.ask($0)) }
   }
 
-  /// A migration may occupy the replica's thread for minutes, and the node would look dead.
+  /// A migration may take minutes, in which the node would seem to be stuck.
   private mutating func announceMigration(in question: Question) -> HostAction? {
     guard case .execute(let execution) = question, let parameters = execution.terms?.parameters,
       hasReports, hosted.latest.isMigrationDue(under: parameters)
@@ -280,7 +281,7 @@ public struct Host: Sendable {
     state: StateMap, block: SequenceNumber, root: Digest
   )? {
     let base = isCertified ? replica.servableCertificate?.summary : engine.saved
-    guard replica.isTrusted, isCertified ? base != nil : replica.executed >= engine.executedBefore
+    guard replica.isTrusted, isCertified ? base != nil : engine.hasReachedEarlierState
     else { return nil }
     var state = application.state
     let root = base?.applicationRoot ?? .zero
@@ -301,7 +302,12 @@ public struct Host: Sendable {
   mutating func perform(_ step: consuming Engine.Step) {
     switch consume step {
     case .freeze(let execution):
-      guard let (state, members) = hosted.freeze(asksForMembers: execution.asksForMembers) else {
+      // The state may have been replaced since, and a vote for it as this block's would be false.
+      guard engine.lastApplied == execution.sequence else { return }
+      guard
+        let (state, members) = hosted.freeze(
+          asksForMembers: execution.asksForMembers, runThreshold: execution.runThreshold)
+      else {
         return engine.recordDamage()
       }
       engine.beginCheckpoint(

@@ -2,6 +2,8 @@
 package struct HostedApplication: Sendable {
   package var latest: Deployment
   var executed: SequenceNumber = 0
+  /// The number of times that the state was replaced.
+  private(set) var generation: UInt64 = 0
   var queue: any RequestQueue
   var claims = ClaimScheduler()
   private let first: Deployment
@@ -127,16 +129,9 @@ package struct HostedApplication: Sendable {
   }
 
   mutating func execute(_ execution: Execution) -> ExecutionResult {
-    let before = latest.state.checksum
-    let output = latest.execute(execution.input)
+    let result = latest.result(of: execution)
     executed = execution.sequence
     deadline = latest.deadline
-    var result = ExecutionResult(sequence: execution.sequence, results: output.replies)
-    result.costs = output.costs
-    result.changedBytes = output.changedBytes
-    result.checksum = output.replies.reduce(0) { StateMap.mix($1, into: $0) }
-    result.checksum &+= latest.state.checksum &- before
-    result.failure = output.migrationError.map { "\($0)" }
     return result
   }
 
@@ -147,16 +142,19 @@ package struct HostedApplication: Sendable {
 
   /// The present state as that of a checkpoint, with the members that the application names. Nil if
   /// the state can't be read.
-  mutating func freeze(asksForMembers: Bool) -> (state: StateMap, nextMembers: [Member]?)? {
+  mutating func freeze(asksForMembers: Bool, runThreshold: UInt32 = .max) -> (
+    state: StateMap, nextMembers: [Member]?
+  )? {
     let failures = failures
     let members = asksForMembers ? latest.nextMembers : nil
-    latest.state.freeze(as: executed.rawValue)
+    latest.state.freeze(as: executed.rawValue, runThreshold: Int(runThreshold))
     return self.failures == failures ? (latest.state, members) : nil
   }
 
   mutating func rewind() {
     let reader = latest.state.reader
     latest = first
+    generation += 1
     executed = 0
     deadline = first.deadline
     update { $0.reader = reader }
@@ -170,6 +168,7 @@ package struct HostedApplication: Sendable {
     deadline = candidate.deadline
     guard self.failures == failures else { return false }
     latest = candidate
+    generation += 1
     executed = checkpoint.sequence
     return true
   }

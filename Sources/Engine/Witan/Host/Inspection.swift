@@ -100,6 +100,15 @@ extension Host {
     return engine.replica.lineage.members(of: engine.replica.epoch.previous)?.seat(of: peer) != nil
   }
 
+  /// A compact proposal with all its requests, if the replica has them.
+  package mutating func whole(_ proposal: Sealed<CompactBlock>) -> Sealed<Block>? {
+    let header = proposal.body.header
+    guard engine.replica.window.keeps(header.height) else { return nil }
+    return engine.replica.window[header.height].block(header.digest).map {
+      Sealed(signed: proposal.signed, body: $0)
+    }
+  }
+
   package mutating func durableCertificate(at sequence: SequenceNumber) -> CommitCertificate? {
     decision(at: sequence)?.certificate
   }

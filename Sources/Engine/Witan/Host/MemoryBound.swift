@@ -11,7 +11,7 @@ package struct MemoryBound: Sendable {
     let room = InboxRoom(members: members, parameters: parameters)
     let mempool = Mempool(under: parameters)
 
-    // A replica that is behind keeps the decisions of two windows.
+    // A replica that is behind keeps the decisions of two windows. Incomplete proposals take the room of their slots.
     add("blocks", 2 * parameters.windowBytes)
 
     // Execution stops while two checkpoints wait. Two further blocks may precede an early one, and their alarms
@@ -20,7 +20,7 @@ package struct MemoryBound: Sendable {
     add("changes of the state", 2 * (parameters.checkpointBytes + 2 * block))
 
     // The store copies the pages that it writes. It either saves a checkpoint, or stores fetched pages.
-    add("pages being written", 2 * max(StateJob.batchBytes, 2 * Engine.storeLimit))
+    add("pages being written", max(StateJob.memoryBytes, 4 * Engine.storeLimit))
     add("the journal's queue", 2 * parameters.queueBytes)
     add("waiting requests", mempool.byteLimit + Mempool.countLimit * Self.requestOverhead)
 

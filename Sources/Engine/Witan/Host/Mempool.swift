@@ -282,7 +282,7 @@ struct Mempool: Sendable {
   /// Requests for which `isVoid` returns true can't run any more, and are removed.
   mutating func overdue(
     at now: Micros, after span: Micros, again: Micros, among members: Int,
-    isLeaderBusy: Bool = false, isVoid: (Request) -> Bool
+    isLeaderBusy: Bool = false, hasProgress: Bool = false, isVoid: (Request) -> Bool
   ) -> (overdue: OverdueRequests, void: [Digest]) {
     var overdue = OverdueRequests()
     var void: [Digest] = []
@@ -296,6 +296,9 @@ struct Mempool: Sendable {
         void.append(entry.request.digest)
         continue
       }
+      // Under load it most likely waits in the leader's inbox, and a large copy would add to the load.
+      let grace = Micros(UInt64(max(0, entry.request.footprint - 4_096))) * 64
+      if hasProgress, now - entry.since < span + min(grace, .seconds(4)) { continue }
       let isDue = entry.forwardedAt.map { now - $0 >= again } ?? true
       let hasRoom =
         overdue.requests.isEmpty

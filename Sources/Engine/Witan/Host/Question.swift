@@ -75,6 +75,8 @@ public struct ExecutionResult: Sendable {
   var checksum: UInt64 = 0
   /// The reason why the application couldn't adopt new parameters.
   var failure: String?
+  /// The time that an ``ExecutionJob`` took.
+  var time: Micros?
 
   public init(sequence: SequenceNumber, results: [[UInt8]]) {
     self.sequence = sequence

@@ -27,6 +27,8 @@ public struct WorkAccount: Hashable, Sendable {
   private var servedUntil: Micros = 0
   /// The time from which a member may forward requests again.
   fileprivate var forwardsFrom: Micros = 0
+  /// The time until which a leader includes its requests in proposals, because a backup has lacked one.
+  fileprivate var isIncludedUntil: Micros = 0
   /// The work to expect of its next query, and of each KiB of its next request.
   fileprivate(set) var queryWork = WorkAccounts.leastQueryWork
   fileprivate var requestWork = WorkAccounts.firstRequestWork
@@ -85,6 +87,8 @@ struct WorkAccounts: Sendable {
   private static let greatestSlowdown: UInt64 = 64
   /// The time after its last call for which a machine is active.
   private static let activity = Micros.seconds(1)
+  /// The part of that time in which heavier machines earn rests. A few calls a second must not halve their service.
+  private static let contention = Micros.milliseconds(100)
 
   private(set) var all: [WorkAccount.Owner: WorkAccount] = [:]
   /// The active machine with the least recent work, and the time until which it is active.
@@ -96,6 +100,8 @@ struct WorkAccounts: Sendable {
   /// The end of the first rest that keeps work waiting.
   var alarm: Micros?
   var times = BlockTimes()
+  /// Whether a proposal names requests that may still wait for their check.
+  var awaitsRequests = false
 
   subscript(owner: WorkAccount.Owner) -> WorkAccount {
     get { all[owner] ?? WorkAccount() }
@@ -226,7 +232,7 @@ struct WorkAccounts: Sendable {
     if case .replica = owner {
       self[owner].forwardsFrom = Self.rest(
         of: owner, from: self[owner].forwardsFrom, for: work, at: now)
-    } else {
+    } else if now + Self.activity < (lightest?.until ?? 0) + Self.contention {
       lastDelayed = owner
       self[owner].restsUntil = Self.rest(
         of: owner, from: self[owner].restsUntil, for: work, at: now)
@@ -283,7 +289,7 @@ struct WorkAccounts: Sendable {
   /// that backup leads. While no blocks are executed, nothing waits, so that queries are still answered.
   mutating func hasBacklog(_ owner: WorkAccount.Owner, of bytes: Int, at now: Micros) -> Bool {
     let end = times.lastExecution + Self.longestRest
-    guard bytes > 0, now < end else { return false }
+    guard bytes > 0, now < end, !awaitsRequests || !isAlone(owner, at: now) else { return false }
     // A sender needs work in progress for the whole duration of a block to get its share.
     let least = isAlone(owner, at: now) ? Self.longestBacklog : Self.credit / 2
     guard expectedWork(forBytes: bytes, of: owner) > least + (times.shortest ?? 0) else {
@@ -295,5 +301,17 @@ struct WorkAccounts: Sendable {
 
   func mayForward(_ member: WorkAccount.Owner, at now: Micros) -> Bool {
     self[member].forwardsFrom <= now || !hasLighter(than: member, at: now)
+  }
+
+  // MARK: Proposals
+
+  mutating func recordMiss(of owner: WorkAccount.Owner, at now: Micros) {
+    self[owner].isIncludedUntil = now + Self.activity
+  }
+
+  /// Whether the backups should have a sender's requests. A sender that leaves some of them out delays each
+  /// block by a round trip, and may do that only while no other machine would suffer.
+  func reachesAll(_ owner: WorkAccount.Owner, at now: Micros) -> Bool {
+    self[owner].isIncludedUntil <= now || isAlone(owner, at: now)
   }
 }

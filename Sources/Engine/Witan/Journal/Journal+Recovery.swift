@@ -51,6 +51,11 @@ extension Journal {
       return last
     }
 
+    /// The last block that the replica may have executed, since it doesn't wait until a decision is durable.
+    package var lastLocked: SequenceNumber {
+      max(lastDecided, slots.last { $0.lock != nil }?.sequence ?? 0)
+    }
+
     /// Whether a replica has voted after the epoch in which it was restored. Only a trusted checkpoint can
     /// have taken it there. Back in the earlier epoch, it would have forgotten its votes.
     func hasVotes(beyond restored: Replica) -> Bool {

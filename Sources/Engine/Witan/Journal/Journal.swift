@@ -16,8 +16,9 @@ public enum Journal {
     /// The new-view that opened the current view, after its view-changes. Binds the prepares for
     /// its proposals.
     indirect case opened(NewView)
-    /// A lock. Binds the commit, and every later view-change.
+    /// A lock. Binds the commit, the block's execution, and every later view-change.
     case locked(Lock)
+    /// Binds nothing. After a restart it saves asking the peers, and an audit needs it.
     indirect case decided(CommitCertificate)
     /// The view-change that was sent when the last view was left. Rules out votes in earlier views.
     indirect case leftView(ViewChange)

@@ -9,6 +9,8 @@ struct JournalWriter: Sendable {
   private var pending: [Journal.Record] = []
   /// The approximate memory of the pending records.
   private(set) var pendingBytes = 0
+  /// False while only decisions are pending. They bind nothing, and ride on the next write.
+  private var isDue = false
   private var isWriting = false
   /// The number of records that were added, and of those that are written or being written.
   private var appended: UInt64 = 0
@@ -47,13 +49,14 @@ struct JournalWriter: Sendable {
   var isDurable: Bool { durable == appended }
   /// Whether a write can begin.
   @inline(__always)
-  var hasWork: Bool { !isWriting && (!pending.isEmpty || isRewriteDue || isArchiveDue) }
+  var hasWork: Bool { !isWriting && (isDue || isRewriteDue || isArchiveDue) }
   /// The number of the last added record.
   var position: UInt64 { appended }
 
   mutating func append(_ record: Journal.Record) {
     if case .block(let block) = record, fold.contains(block) { return }
     pending.append(record)
+    if case .decided = record {} else { isDue = true }
     if case .block(let block) = record { pendingBytes += block.footprint }
     pendingBytes += 1_024
     appended += 1
@@ -74,6 +77,9 @@ struct JournalWriter: Sendable {
     if rewrittenBlocks > 1 << 20 + 8 * blockBytes { isRewriteDue = true }
   }
 
+  /// Has all records written without waiting for a further one.
+  mutating func flush() { isDue = !pending.isEmpty }
+
   private var blockBytes: Int { fold.slots.flatMap(\.blocks).reduce(0) { $0 + $1.footprint } }
 
   /// The next write, unless one is in progress. New records wait for at most one write to the
@@ -83,7 +89,7 @@ struct JournalWriter: Sendable {
     let hasUpkeep = isRewriteDue || isArchiveDue
     // The journal of an earlier run may end with a partial record: rewrite it before appending.
     let isInherited = isRewriteDue && rewrittenSize == nil
-    if hasUpkeep, pending.isEmpty || !wasUpkeep || isInherited {
+    if hasUpkeep, !isDue || !wasUpkeep || isInherited {
       isWriting = true
       wasUpkeep = true
       guard !isArchiveDue else {
@@ -98,6 +104,7 @@ struct JournalWriter: Sendable {
       rewrittenBlocks = blockBytes
       sent = appended
       pending = []
+      isDue = false
       pendingBytes = 0
       // Audit records that aren't archived yet come first, so that later records still take
       // precedence.
@@ -109,6 +116,7 @@ struct JournalWriter: Sendable {
     sent = appended
     defer {
       pending = []
+      isDue = false
       pendingBytes = 0
     }
     return .write(pending)

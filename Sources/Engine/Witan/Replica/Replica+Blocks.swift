@@ -115,4 +115,28 @@ extension Replica {
       .send(.block(seal(.block, block, view: view, sequence: sequence)), to: members[seat].id))
     return nil
   }
+
+  /// Sends a proposal again, with the requests that a backup lacks. That is free once for each proposal: a client
+  /// causes it, and could otherwise use up the backups' allowances, and so depose the leader.
+  mutating func receive(
+    _ query: Sealed<MissingRequests>, seat: Seat, into effects: inout Effects
+  ) -> Rejection? {
+    let sequence = query.statement.sequence
+    if let fault = wrongEpoch(query.statement.epoch) { return fault }
+    guard isLeader, phase == .active, query.statement.view == view else { return .staleView }
+    // A proposal that the application is still validating may be withdrawn, and its signature must not leave.
+    guard window.contains(sequence), !isSelected(sequence),
+      let proposal = window[sequence].proposal,
+      proposal.isVotedFor, let block = window[sequence].proposedBlock
+    else { return .staleSequence }
+    guard !window[sequence].supplied.contains(seat) else { return .duplicate }
+    window[sequence].supplied.append(seat)
+    let wanted = Set(query.body.indices)
+    let included = zip(UInt32(0)..., block.requests).filter { wanted.contains($0.0) }.map(\.1)
+    let signed = signedStatement(
+      .prePrepare, (block.digest, proposal.signature), view: view, at: sequence, by: id)
+    let answer = Sealed(signed: signed, body: CompactBlock(block, including: included))
+    effects.append(.send(.compactPrePrepare(answer), to: query.signer))
+    return nil
+  }
 }

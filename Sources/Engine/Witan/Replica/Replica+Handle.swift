@@ -96,6 +96,7 @@ extension Replica {
     case .newView(let newView): return receive(newView, into: &effects)
     case .status(let status): return receive(status, seat: seat, into: &effects)
     case .fetchBlock(let query): return receive(fetchBlock: query, seat: seat, into: &effects)
+    case .fetchRequests(let query): return receive(query, seat: seat, into: &effects)
     case .fetchViewChanges(let query): return receive(query, seat: seat, into: &effects)
     case .block(let block): return receive(fetched: block.body, into: &effects)
     case .decision(let decision): return receive(decision.body, into: &effects)
@@ -104,7 +105,7 @@ extension Replica {
       return receive(manifest.body, from: manifest.signer, into: &effects)
     case .chunk(let chunk): return receive(chunk, into: &effects)
     case .evidence(let evidence): return receive(evidence.body, into: &effects)
-    case .prepare, .commit, .proved, .request: return .unsolicited
+    case .prepare, .commit, .proved, .request, .compactPrePrepare: return .unsolicited
     }
   }
 

@@ -38,6 +38,8 @@ struct Slot: Sendable {
   /// The current view's prepares. The leader's proposal counts as its prepare.
   var prepares = VoteTally()
   var commits = VoteTally()
+  /// The backups to which this leader has sent missing requests.
+  var supplied: [Seat] = []
   /// Whether this replica is prepared in the current view, and has sent its commit.
   var isPrepared = false
   /// Whether this slot and all earlier ones are prepared in this view or decided, each following
@@ -130,6 +132,7 @@ struct Slot: Sendable {
     proposal = nil
     prepares.reset()
     commits.reset()
+    supplied = []
     isPrepared = false
     isAnchored = false
   }

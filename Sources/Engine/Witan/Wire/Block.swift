@@ -110,8 +110,22 @@ public struct Block: Equatable, Sendable, Canonical {
   /// Throws if the header belongs to other requests.
   public init(from reader: inout ByteReader) throws(Malformed) {
     let header = try BlockHeader(from: &reader)
+    guard
+      let block = Block(
+        header, requests: try Self.requests(from: &reader, limit: Bounds.blockRequests))
+    else { throw .invalid("block's payload") }
+    self = block
+  }
+
+  /// Nil if the header belongs to other requests.
+  init?(_ header: BlockHeader, requests: [Request]) {
+    guard header.payload == Self.payload(of: requests.lazy.map(\.digest)) else { return nil }
+    content = Content(header: header, requests: requests)
+  }
+
+  static func requests(from reader: inout ByteReader, limit: Int) throws(Malformed) -> [Request] {
     let count = try reader.readCount(
-      "requests of a block", limit: Bounds.blockRequests, minimumSize: Request.minimumSize)
+      "requests of a block", limit: limit, minimumSize: Request.minimumSize)
     var requests: [Request] = []
     var bytes: Int = 0
     for _ in 0..<count {
@@ -121,9 +135,6 @@ public struct Block: Equatable, Sendable, Canonical {
         throw .tooLong("bytes of a block", count: bytes, limit: Bounds.blockBytes)
       }
     }
-    guard header.payload == Self.payload(of: requests.lazy.map(\.digest)) else {
-      throw .invalid("block's payload")
-    }
-    content = Content(header: header, requests: requests)
+    return requests
   }
 }

@@ -98,6 +98,11 @@ public struct ByteReader {
     try readFlag(name) ? try Value(from: &self) : nil
   }
 
+  mutating func skip(_ count: Int) throws(Malformed) {
+    guard count <= remaining else { throw .truncated }
+    offset += count
+  }
+
   /// Throws if there are bytes left.
   @inlinable
   public func finish() throws(Malformed) {

@@ -145,7 +145,8 @@ extension StatementKind {
   var isExclusive: Bool {
     switch self {
     case .prePrepare, .prepare, .commit, .checkpoint, .viewChange, .newView: true
-    case .status, .fetchBlock, .proved, .fetchViewChanges, .block, .decision, .fetchState,
+    case .status, .fetchBlock, .fetchRequests, .proved, .fetchViewChanges, .block, .decision,
+      .fetchState,
       .manifest, .chunk,
       .evidence, .reply, .answer:
       false

@@ -4,6 +4,10 @@
 public indirect enum Message: Equatable, Sendable {
   /// The leader proposes a block.
   case prePrepare(Sealed<Block>)
+  /// The same proposal, with digests for the requests that the receiver should have from their clients.
+  case compactPrePrepare(Sealed<CompactBlock>)
+  /// Asks the leader for those that haven't arrived.
+  case fetchRequests(Sealed<MissingRequests>)
   /// A backup votes for a proposal.
   case prepare(SignedStatement)
   /// A replica votes to decide a block.
@@ -42,15 +46,19 @@ public indirect enum Message: Equatable, Sendable {
   /// Whether other replicas than the signer may deliver this message. Questions and answers concern
   /// only two replicas.
   public var mayBeRelayed: Bool {
-    kind.map { $0.isExclusive || $0 == .evidence || $0 == .proved } ?? true
+    // The receiver may have to ask the leader for requests.
+    if case .compactPrePrepare = self { return false }
+    return kind.map { $0.isExclusive || $0 == .evidence || $0 == .proved } ?? true
   }
 
   static let requestTag: UInt8 = 32
+  static let compactTag: UInt8 = 34
 
   /// The kind of the signed statement, or nil for a client's request.
   public var kind: StatementKind? {
     switch self {
-    case .prePrepare: .prePrepare
+    case .prePrepare, .compactPrePrepare: .prePrepare
+    case .fetchRequests: .fetchRequests
     case .prepare: .prepare
     case .commit: .commit
     case .checkpoint: .checkpoint
@@ -77,6 +85,8 @@ public indirect enum Message: Equatable, Sendable {
       .fetchBlock(let signed), .proved(let signed):
       signed
     case .prePrepare(let sealed), .block(let sealed): sealed.signed
+    case .compactPrePrepare(let sealed): sealed.signed
+    case .fetchRequests(let sealed): sealed.signed
     case .viewChange(let sealed): sealed.signed
     case .newView(let sealed): sealed.signed
     case .fetchViewChanges(let sealed): sealed.signed
@@ -104,9 +114,10 @@ extension SignedStatement {
 extension Statement {
   /// The unverified statement with which a frame begins, if it is of this kind. The body isn't decoded.
   init?(_ kind: StatementKind, beginning frame: [UInt8]) {
-    guard frame.count > 1, frame[1] == kind.rawValue,
+    let start = frame.count > 1 && frame[1] == Message.compactTag ? 2 : 1
+    guard frame.count > start, frame[start] == kind.rawValue,
       let signed = try? SignedStatement(
-        decoding: Array(frame[1...].prefix(1 + SignedStatement.encodedSize)))
+        decoding: Array(frame[start...].prefix(1 + SignedStatement.encodedSize)))
     else { return nil }
     self = signed.statement
   }
@@ -121,6 +132,8 @@ extension Message: Canonical {
       .fetchBlock(let signed), .proved(let signed):
       writer.write(signed)
     case .prePrepare(let sealed), .block(let sealed): writer.write(sealed)
+    case .compactPrePrepare(let sealed): writer.write(tag: Self.compactTag, sealed)
+    case .fetchRequests(let sealed): writer.write(sealed)
     case .viewChange(let sealed): writer.write(sealed)
     case .newView(let sealed): writer.write(sealed)
     case .fetchViewChanges(let sealed): writer.write(sealed)
@@ -144,9 +157,14 @@ extension Message: Canonical {
       self = .request(try Request(from: &reader))
       return
     }
+    if tag == Self.compactTag {
+      self = .compactPrePrepare(try Sealed(from: &reader))
+      return
+    }
     guard let kind = StatementKind(rawValue: tag) else { throw .unknownTag(tag, of: "message") }
     switch kind {
     case .prePrepare: self = .prePrepare(try Sealed(kind, from: &reader))
+    case .fetchRequests: self = .fetchRequests(try Sealed(kind, from: &reader))
     case .prepare: self = .prepare(try SignedStatement(kind, from: &reader))
     case .commit: self = .commit(try SignedStatement(kind, from: &reader))
     case .checkpoint: self = .checkpoint(try SignedStatement(kind, from: &reader))

@@ -47,6 +47,12 @@ public struct Parameters: Hashable, Sendable, Canonical {
   public var requestBudget: UInt32 = 2 << 20
   /// The cost that the requests of a block share. A request that gets too little of it is sent again.
   public var blockBudget: UInt32 = 4 << 20
+  /// The size of a block's requests from which the leader proposes their digests. Backups have the requests from
+  /// their clients, but may have to wait for one. A small block is therefore faster as a whole.
+  public var digestThreshold: UInt32 = 4_096
+  /// The number of written rows above which a checkpoint may store them as a run, and merge them into the rest of
+  /// the state later. Runs make writes to a large state several times cheaper, and proofs longer.
+  public var runThreshold: UInt32 = 256
 
   /// The latest version of the protocol that this library implements.
   public static let latestProtocolVersion: UInt32 = 1
@@ -181,6 +187,7 @@ extension Parameters {
     Field("protocol-version", \.protocolVersion),
     Field("claim-budget", \.claimBudget), Field("request-budget", \.requestBudget, .bytes),
     Field("block-budget", \.blockBudget, .bytes),
+    Field("digest-threshold", \.digestThreshold, .bytes), Field("run-threshold", \.runThreshold),
   ]
 }
 

@@ -1,12 +1,45 @@
 /// A client's signed list of operations, which is executed as a unit and at most once. Copies share
 /// their storage.
 public struct Request: Equatable, Sendable {
+  /// The operations of a request. They share one buffer, from which each access copies its bytes.
+  public struct Operations: RandomAccessCollection, Equatable, Sendable, ExpressibleByArrayLiteral {
+    /// Each operation after its length, as it is encoded.
+    fileprivate var bytes: [UInt8] = []
+    fileprivate var ends: [Int] = []
+
+    public init(_ operations: [[UInt8]]) {
+      bytes.reserveCapacity(operations.reduce(0) { $0 + 4 + $1.count })
+      ends.reserveCapacity(operations.count)
+      for operation in operations {
+        withUnsafeBytes(of: UInt32(truncatingIfNeeded: operation.count).littleEndian) {
+          bytes += $0
+        }
+        bytes += operation
+        ends.append(bytes.count)
+      }
+    }
+
+    public init(arrayLiteral operations: [UInt8]...) { self.init(operations) }
+
+    public var startIndex: Int { 0 }
+    public var endIndex: Int { ends.count }
+    public subscript(index: Int) -> [UInt8] { Array(slice(at: index)) }
+
+    /// An operation without a copy.
+    func slice(at index: Int) -> ArraySlice<UInt8> { bytes[start(of: index)..<ends[index]] }
+
+    private func start(of index: Int) -> Int { (index == 0 ? 0 : ends[index - 1]) + 4 }
+
+    var hasEmptyOne: Bool { indices.contains { start(of: $0) == ends[$0] } }
+    fileprivate var totalSize: Int { bytes.count - 4 * count }
+  }
+
   @usableFromInline
   struct Content: Sendable {
     @usableFromInline let client: PublicKey
     @usableFromInline let number: UInt64
     @usableFromInline let expiry: SequenceNumber
-    @usableFromInline let operations: [[UInt8]]
+    @usableFromInline let operations: Operations
     @usableFromInline var signature = Signature()
     @usableFromInline var digest = Digest.zero
     /// The digest of everything but the signature. Ed25519 would hash the bytes again, and more slowly.
@@ -27,7 +60,7 @@ public struct Request: Equatable, Sendable {
       hash.update(body)
       let prefix = hash
       bodyDigest = prefix.finish()
-      footprint = Request.footprint(of: operations)
+      footprint = Request.footprint(ofOperations: operations.count, bytes: operations.totalSize)
       signature = sign(self)
       hash.update(signature)
       digest = hash.finish()
@@ -35,11 +68,14 @@ public struct Request: Equatable, Sendable {
 
     /// Writes everything but the signature.
     func encode(to writer: inout ByteWriter) {
-      writer.reserve(operations.reduce(Request.minimumSize) { $0 + 4 + $1.count })
+      writer.reserve(Request.minimumSize + operations.bytes.count)
       writer.write(client)
       writer.write(number)
       writer.write(expiry)
       writer.writeCount(operations.count)
+      guard writer.isOutlining else {
+        return operations.bytes.withUnsafeBytes { writer.write(raw: $0) }
+      }
       for operation in operations { writer.write(bytes: operation) }
     }
   }
@@ -60,7 +96,7 @@ public struct Request: Equatable, Sendable {
   /// The last sequence at which the request may run.
   @inlinable public var expiry: SequenceNumber { storage.content.expiry }
   /// The operations, which only the application interprets.
-  @inlinable public var operations: [[UInt8]] { storage.content.operations }
+  @inlinable public var operations: Operations { storage.content.operations }
   /// Covers all fields above and the network.
   @inlinable public var signature: Signature { storage.content.signature }
   /// The digest of all fields, including the signature.
@@ -74,7 +110,9 @@ public struct Request: Equatable, Sendable {
     number: UInt64, expiry: SequenceNumber, operations: [[UInt8]], signer: Signer, chain: Digest
   ) {
     self.init(
-      Content(client: signer.publicKey, number: number, expiry: expiry, operations: operations)
+      Content(
+        client: signer.publicKey, number: number, expiry: expiry, operations: Operations(operations)
+      )
     ) {
       $0.signedBytes(chain: chain).withBytes { signer.sign($0) }
     }
@@ -85,7 +123,9 @@ public struct Request: Equatable, Sendable {
     client: PublicKey, number: UInt64, expiry: SequenceNumber, operations: [[UInt8]],
     signature: Signature
   ) {
-    self.init(Content(client: client, number: number, expiry: expiry, operations: operations)) {
+    self.init(
+      Content(client: client, number: number, expiry: expiry, operations: Operations(operations))
+    ) {
       _ in signature
     }
   }
@@ -99,7 +139,7 @@ public struct Request: Equatable, Sendable {
   }
 
   /// The total size of the operations.
-  public var operationBytes: Int { operations.reduce(0) { $0 + $1.count } }
+  public var operationBytes: Int { operations.totalSize }
 
   package func isSigned(chain: Digest, scheme: SignatureScheme) -> Bool {
     scheme.verifies(digest, in: chain) { scheme in
@@ -126,14 +166,17 @@ extension Request: Canonical {
     let expiry = try SequenceNumber(from: &reader)
     let count = try reader.readCount("operations", limit: Bounds.operations, minimumSize: 5)
     guard count > 0 else { throw .invalid("request without operations") }
-    var operations: [[UInt8]] = []
-    operations.reserveCapacity(count)
+    var operations: Operations = []
+    operations.ends.reserveCapacity(count)
+    let first = reader.offset
     for _ in 0..<count {
-      let operation = try reader.readBytes(
-        "bytes of an operation", limit: Bounds.operationBytes)
-      guard !operation.isEmpty else { throw .invalid("empty operation") }
-      operations.append(operation)
+      let size = try reader.readCount(
+        "bytes of an operation", limit: Bounds.operationBytes, minimumSize: 1)
+      guard size > 0 else { throw .invalid("empty operation") }
+      try reader.skip(size)
+      operations.ends.append(reader.offset - first)
     }
+    operations.bytes = Array(UnsafeRawBufferPointer(rebasing: reader.bytes[first..<reader.offset]))
     // The encoding is canonical, so that encoding it again would give the same bytes.
     let body = UnsafeRawBufferPointer(rebasing: reader.bytes[start..<reader.offset])
     let signature: Signature = try reader.readFixed()

@@ -32,7 +32,9 @@ public struct Sealed<Body: StatementBody>: Equatable, Sendable {
   }
 
   init(_ kind: StatementKind, from reader: inout ByteReader) throws(Malformed) {
-    guard kind.body == Body.self else { throw .invalid("kind of the statement") }
+    guard kind.body == Body.self || kind == .prePrepare && Body.self == CompactBlock.self else {
+      throw .invalid("kind of the statement")
+    }
     signed = try SignedStatement(kind, from: &reader)
     body = try Body(from: &reader)
     guard body.statementDigest == signed.statement.digest else {
@@ -61,6 +63,7 @@ extension StatementKind {
     case .viewChange: ViewChangeBody.self
     case .newView: NewViewBody.self
     case .fetchViewChanges: ViewChangeQuery.self
+    case .fetchRequests: MissingRequests.self
     case .status: StatusBody.self
     case .decision: Decision.self
     case .fetchState: StateQuery.self

@@ -36,6 +36,8 @@ public enum StatementKind: UInt8, CaseIterable, Sendable {
   case evidence = 17
   /// The sender has proved the claims of the request with this digest.
   case proved = 18
+  /// Asks the leader for requests that its proposal names by their digests.
+  case fetchRequests = 19
 }
 
 /// The signed part of a message: its kind, view and sequence, and a digest of the rest.

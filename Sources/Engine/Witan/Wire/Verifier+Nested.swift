@@ -1,7 +1,7 @@
 extension Verifier {
   func check(_ request: Request, under parameters: Parameters) throws(Rejection) {
     // Decoding ensures this, but the request may have been created in memory.
-    guard !request.operations.isEmpty, request.operations.allSatisfy({ !$0.isEmpty }) else {
+    guard !request.operations.isEmpty, !request.operations.hasEmptyOne else {
       throw .malformed(.invalid("request without operations"))
     }
     guard request.operations.count <= Bounds.operations else {
@@ -14,35 +14,54 @@ extension Verifier {
   }
 
   /// Checks the size of a block and its requests' signatures.
-  func checkContent(_ block: Block, under parameters: Parameters) throws(Rejection) {
-    guard block.requests.count <= Int(parameters.blockRequestLimit) else {
+  func checkContent(_ requests: [Request], under parameters: Parameters) throws(Rejection) {
+    try checkLimits(of: requests, under: parameters)
+    for request in requests { try check(request, under: parameters) }
+  }
+
+  func checkLimits(of requests: [Request], under parameters: Parameters) throws(Rejection) {
+    guard requests.count <= Int(parameters.blockRequestLimit) else {
       throw .overLimit("requests of a block")
     }
-    guard block.footprint <= Int(parameters.blockByteLimit) else {
+    guard requests.reduce(0, { $0 + $1.footprint }) <= Int(parameters.blockByteLimit) else {
       throw .overLimit("bytes of a block")
     }
     var digests: Set<Digest> = []
-    for request in block.requests {
+    for request in requests {
       // The second copy would be refused as stale, which contradicts the reply to the first.
-      guard block.requests.count == 1 || digests.insert(request.digest).inserted else {
+      guard requests.count == 1 || digests.insert(request.digest).inserted else {
         throw .improper("a block with one request twice")
       }
-      try check(request, under: parameters)
+      guard request.footprint <= Int(parameters.requestByteLimit) else {
+        throw .overLimit("bytes of a request")
+      }
     }
   }
 
-  func check(
-    _ proposal: Sealed<Block>, seat: Seat, members: Membership
+  func check(_ proposal: Sealed<Block>, seat: Seat, members: Membership) throws(Rejection) {
+    try check(proposal.signed, of: proposal.body.header, seat: seat, members: members)
+    try checkContent(proposal.body.requests, under: parameters(of: members))
+  }
+
+  /// `completing(_:with:)` checks the rest.
+  func check(_ proposal: Sealed<CompactBlock>, seat: Seat, members: Membership) throws(Rejection) {
+    try check(proposal.signed, of: proposal.body.header, seat: seat, members: members)
+    guard proposal.body.digests.count <= parameters(of: members).blockRequestLimit else {
+      throw .overLimit("requests of a block")
+    }
+    try checkContent(proposal.body.included, under: parameters(of: members))
+  }
+
+  private func check(
+    _ proposal: SignedStatement, of header: BlockHeader, seat: Seat, members: Membership
   ) throws(Rejection) {
     let statement = proposal.statement
-    let header = proposal.body.header
     guard seat == members.leader(of: statement.view) else {
       throw .notLeader(proposal.signer)
     }
     guard header.height == statement.sequence else { throw .contradictory("the block's height") }
     guard header.proposer == proposal.signer else { throw .contradictory("the block's proposer") }
     guard header.epoch == statement.epoch else { throw .contradictory("the block's epoch") }
-    try checkContent(proposal.body, under: parameters(of: members))
   }
 
   func check(_ decision: Decision) throws(Rejection) {

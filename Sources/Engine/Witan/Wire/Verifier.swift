@@ -227,7 +227,12 @@ public struct Verifier: Sendable {
       guard vote.statement.view == 0 else { throw .contradictory("the view of a checkpoint") }
     case .manifest, .request: break  // Checked by their own paths above.
     case .prePrepare(let proposal): try check(proposal, seat: seat, members: members)
-    case .block(let sealed): try checkContent(sealed.body, under: parameters(of: members))
+    case .compactPrePrepare(let proposal): try check(proposal, seat: seat, members: members)
+    case .fetchRequests(let query):
+      guard query.body.indices.count <= parameters(of: members).blockRequestLimit else {
+        throw .overLimit("requests of a block")
+      }
+    case .block(let sealed): try checkContent(sealed.body.requests, under: parameters(of: members))
     case .viewChange(let viewChange): try check(viewChange, members: members)
     case .newView(let newView): try check(newView, seat: seat, members: members)
     case .fetchViewChanges(let query):
@@ -237,6 +242,21 @@ public struct Verifier: Sendable {
     case .decision(let decision): try check(decision.body)
     case .evidence(let evidence): try check(evidence.body)
     }
+  }
+
+  /// The whole proposal for a compact one. The signatures of the requests must have been checked.
+  func completing(_ compact: Verified<Message>, with requests: [Request]) throws(Rejection)
+    -> Verified<Message>
+  {
+    guard case .compactPrePrepare(let proposal) = compact.value,
+      let block = Block(proposal.body.header, requests: requests)
+    else { throw .contradictory("the block's requests") }
+    let epoch = proposal.statement.epoch
+    guard let members = members(of: epoch) else { throw .unknownEpoch(epoch) }
+    // The requests may have arrived under the limits of another epoch.
+    try checkLimits(of: requests, under: parameters(of: members))
+    let whole = Sealed(signed: proposal.signed, body: block)
+    return Verified(checked: .prePrepare(whole), seat: compact.seat, by: Authority())
   }
 
   public func verify(_ request: Request) throws(Rejection) -> Verified<Request> {

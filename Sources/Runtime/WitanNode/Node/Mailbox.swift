@@ -6,6 +6,7 @@ final class Mailbox: Sendable {
     case received([TransportEvent])
     case host(HostEvent)
     case checked([Checked])
+    indirect case executed(ExecutionJob.Done)
     /// A signed request that didn't come over a connection.
     case submitted(Verified<Request>)
     /// An inspection is waiting.
@@ -25,10 +26,9 @@ final class Mailbox: Sendable {
 
   private let state = ConditionLock(State())
 
-  /// More bytes wait in the sockets: a long execution must not fill the memory.
+  /// More bytes wait in the sockets: a busy replica must not fill the memory.
   static let byteLimit = 4 << 20
-  /// The time after which frames are dropped instead. The transport's thread also answers for the status of a
-  /// node whose replica is busy.
+  /// The time after which frames are dropped instead. The transport's thread must also keep the connections alive.
   private static let patience = Micros.milliseconds(250)
 
   func append(_ event: Event) { state.enter { $0.events.append(event) } }

@@ -12,7 +12,7 @@ public final class Node<App: ReplicatedApplication>: Sendable {
   private let solver: (any NodeSolver)?
   private let configuration: NodeConfiguration
   let identity: ReplicaID
-  /// Most requests arrive twice: from their client, and in a block.
+  /// A request may arrive twice: from its client, and in a block.
   private let verified = VerificationCache(capacity: 1 << 16)
   private let mailbox = Mailbox()
   private let published = PublishedState()
@@ -70,8 +70,7 @@ public final class Node<App: ReplicatedApplication>: Sendable {
   /// Runs the replica on another thread, and watches it until it ends.
   private func supervise() throws {
     let outcome = ConditionLock<Result<Void, any Error>?>(nil)
-    try SystemThread(stackBytes: 64 << 20) { [self] in
-      watch.reportTrapsOfThisThread()
+    try SystemThread(named: "witan-replica", stackBytes: ReplicaLoop.stackBytes) { [self] in
       let result = Result { try serve() }
       outcome.enter { $0 = result }
     }.detach()
@@ -114,16 +113,14 @@ public final class Node<App: ReplicatedApplication>: Sendable {
       application: application)
     let transport = try configuration.makeTransport()
     let mailbox = mailbox
-    let address = try transport.start { [published] events in
-      mailbox.append(published.answerWhileBusy(events, over: transport))
-    }
+    let address = try transport.start { mailbox.append($0) }
     defer { transport.stop() }
     configuration.log(.notice, "\(identity) of \(configuration.genesis.name) listens at \(address)")
     published.update { $0.address = address }
     let loop = try ReplicaLoop(
       host, worker, solver, configuration, transport: transport, mailbox: mailbox,
       published: published,
-      inspections: inspections)
+      inspections: inspections, watch: watch)
     try loop.run(replacingJournal: records?.isEmpty ?? true)
   }
 

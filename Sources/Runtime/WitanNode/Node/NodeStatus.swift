@@ -107,25 +107,6 @@ final class PublishedState: Sendable {
 
   func update(_ body: (inout NodeStatus) -> Void) { state.withLock { body(&$0.status) } }
 
-  /// While a migration or a stuck block occupies the replica's thread, answers questions for the status on the calling one.
-  /// Returns the other events.
-  func answerWhileBusy(_ events: [TransportEvent], over transport: any Transport)
-    -> [TransportEvent]
-  {
-    guard state.withLock({ $0.status.migration != nil || $0.status.stuckBlock != nil }) else {
-      return events
-    }
-    return events.filter { event in
-      guard case .frame(let frame, .client(let connection)) = event, NodeQuestion.isQuestion(frame),
-        let (id, question) = NodeQuestion.read(frame), question.method == "status"
-      else { return true }
-      transport.send([
-        OutgoingFrame(NodeQuestion.answer(status.json, to: id), to: .client(connection))
-      ])
-      return false
-    }
-  }
-
   /// Returns false if the node has run before.
   func begin() -> Bool {
     state.withLock { state in

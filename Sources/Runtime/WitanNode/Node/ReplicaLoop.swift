@@ -1,9 +1,12 @@
 import Witan
 import WitanText
 
-/// Runs a host on the calling thread. This thread never waits for the disk, the network or many
-/// signature checks.
+/// Runs a host on the calling thread. This thread never waits for the disk, the network, the execution of a
+/// block, or many signature checks.
 final class ReplicaLoop {
+  /// The stack of the threads that run the application's commands and policies.
+  static let stackBytes = 64 << 20
+
   private var host: Host
   private let storage: PatientStorage
   private let worker: ConditionLock<StateWorker<PatientStorage>>
@@ -29,6 +32,7 @@ final class ReplicaLoop {
   /// Answers queries, which may read many rows. A machine with expensive ones occupies only one thread.
   private let answerers: WorkerPool
   private let checkers: WorkerPool
+  private let executor: WorkerPool
   private var outgoing: [OutgoingFrame] = []
   private var connected: Set<ReplicaID> = []
   /// Limits the log's lines about connections.
@@ -57,7 +61,7 @@ final class ReplicaLoop {
   init(
     _ host: Host, _ worker: StateWorker<PatientStorage>,
     _ solver: (any NodeSolver)?, _ configuration: NodeConfiguration, transport: any Transport,
-    mailbox: Mailbox, published: PublishedState, inspections: Inspections
+    mailbox: Mailbox, published: PublishedState, inspections: Inspections, watch: ExecutionWatch
   ) throws(Diagnostic) {
     self.host = host
     storage = worker.store
@@ -79,11 +83,13 @@ final class ReplicaLoop {
     self.host.solverRunsAtOnce = solver?.width ?? 1
     self.host.auditPeriod = configuration.auditPeriod
     self.host.checkingThreads = configuration.checkingThreads ?? SystemThread.processors
-    journal = try WorkerPool(threads: 1)
-    answerers = try WorkerPool(threads: 2)
-    states = try WorkerPool(threads: 1)
-    readers = try WorkerPool(threads: 1)
-    checkers = try WorkerPool(threads: self.host.checkingThreads)
+    journal = try WorkerPool(named: "witan-journal", threads: 1)
+    answerers = try WorkerPool(named: "witan-queries", threads: 2)
+    states = try WorkerPool(named: "witan-state", threads: 1)
+    readers = try WorkerPool(named: "witan-pages", threads: 1)
+    checkers = try WorkerPool(named: "witan-checks", threads: self.host.checkingThreads)
+    executor = try WorkerPool(named: "witan-execution", threads: 1, stackBytes: Self.stackBytes)
+    executor.submit { watch.reportTrapsOfThisThread() }
   }
 
   /// Returns when the node has to stop. Throws if a write failed.
@@ -91,9 +97,9 @@ final class ReplicaLoop {
     isJournalStale = replacingJournal
     defer {
       mailbox.close()
-      // Bounded: one write and one job at most.
+      // Bounded: one write, one job and one block at most.
       published.update { $0.isRunning = false }
-      for queue in [journal, states, readers, answerers, checkers] { queue.finish() }
+      for queue in [journal, states, readers, answerers, checkers, executor] { queue.finish() }
     }
     performActions()
     while true {
@@ -109,12 +115,15 @@ final class ReplicaLoop {
         case .host(let event): handle(event)
         case .checked(let frames):
           for frame in frames { handle(frame) }
+        case .executed(let done): finish(done)
         case .submitted(let request):
           host.handle(.request(request), at: SystemClock.now)
           send(.request(request.value), to: nil)
         case .wake: for inspection in inspections.take() { inspection.run(&host) }
         case .failed(let error): throw error
-        case .stop: return
+        case .stop:
+          host.flushJournal()
+          return performActions()
         }
       }
       if let alarm = host.engine.alarm, alarm <= SystemClock.uptime {
@@ -227,7 +236,6 @@ final class ReplicaLoop {
       status.isDiskHanging = isDiskHanging
       status.waitingRequests = host.waitingRequests
       status.solverProblem = solverProblem
-      status.migration = nil
       status.metrics = metrics
     }
   }
@@ -319,21 +327,33 @@ final class ReplicaLoop {
     }
   }
 
-  /// The questions pass through here only so that the observer and the agent see the responses.
+  /// The other questions pass through here only so that the agent sees the responses.
   private func ask(_ question: Question) {
+    if case .execute(let execution) = question {
+      guard let job = host.begin(execution) else { return }
+      return executor.submit { [mailbox] in mailbox.append(.executed(job.run(clock: Self.clock))) }
+    }
     guard let response = host.respond(to: question) else { return }
-    switch (question, response) {
-    case (.execute(let execution), .executed(let result)):
-      if execution.terms != nil, published.status.migration != nil {
-        log(.notice, "the migration has ended: revision \(host.application.revision) is in effect")
-      }
-      observer?.executed(execution, with: result.results, on: host)
-      agent?.observe(.executed(execution), on: &host, at: SystemClock.timeOfDay)
-    case (.validate(let block), .validated(_, .invalid)):
+    if case .validate(let block) = question, case .validated(_, .invalid) = response {
       agent?.observe(.refused(block), on: &host, at: SystemClock.timeOfDay)
-    default: break
     }
     host.handle(.response(response), at: SystemClock.now)
+  }
+
+  private func finish(_ done: ExecutionJob.Done) {
+    let wasMigration = done.execution.terms != nil && published.status.migration != nil
+    if wasMigration { published.update { $0.migration = nil } }
+    guard let response = host.finish(done) else { return }
+    if case .executed(let result) = response {
+      if wasMigration {
+        log(.notice, "the migration has ended: revision \(host.application.revision) is in effect")
+      }
+      observer?.executed(done.execution, with: result.results, on: host)
+      agent?.observe(.executed(done.execution), on: &host, at: SystemClock.timeOfDay)
+    }
+    host.handle(.response(response), at: SystemClock.now)
+    // The checkpoint after the block must be taken before any other event.
+    while let action = host.next() { perform(action) }
   }
 
   private func watchSolver() {
@@ -384,8 +404,6 @@ final class ReplicaLoop {
     case .rejected: metrics.refusedFrames += 1
     case .evidence(let proof): agent?.observe(.found(proof), on: &host, at: SystemClock.timeOfDay)
     case .migrating(let revision):
-      // The other replicas may need this one's votes to begin their own migrations.
-      flush()
       published.update { $0.migration = revision }
     case .outdated(let lack): mailbox.append(.failed(lack))
     default: break

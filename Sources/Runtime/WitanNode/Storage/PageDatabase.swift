@@ -10,6 +10,17 @@ final class PageDatabase: PageStore, @unchecked Sendable {
   /// As long as LMDB's reference to a long value.
   private static let placeholder = [UInt8](repeating: 0, count: 8)
 
+  /// A tag follows each page, so that reading it needs no SHA-256. Only this process has the secret: pages of an
+  /// earlier run, or of a file from elsewhere, are hashed.
+  private static let secret: [UInt8] = (0..<16).map { _ in .random(in: 0 ... .max) }
+
+  private static func tagKey(for digest: Digest) -> Digest {
+    var hash = SHA256()
+    secret.withUnsafeBytes { hash.update($0) }
+    hash.update(digest)
+    return hash.finish()
+  }
+
   private var handle: OpaquePointer?
   private let path: String
 
@@ -81,9 +92,13 @@ final class PageDatabase: PageStore, @unchecked Sendable {
     var size: Int = 0
     defer { withExtendedLifetime(self) { witan_free(value) } }
     let code = digest.withBytes {
-      witan_lmdb_get(handle, $0.baseAddress, Page.byteLimit, &value, &size)
+      witan_lmdb_get(handle, $0.baseAddress, Page.byteLimit + Poly1305.tagSize, &value, &size)
     }
-    return code == 0 ? Page([UInt8](UnsafeRawBufferPointer(start: value, count: size))) : nil
+    guard code == 0 else { return nil }
+    let stored = UnsafeRawBufferPointer(start: value, count: size)
+    let bytes = [UInt8](UnsafeRawBufferPointer(rebasing: stored.dropLast(Poly1305.tagSize)))
+    let isOwn = Poly1305.verifies(stored, key: Self.tagKey(for: digest))
+    return Page(bytes, knownAs: isOwn ? digest : nil)
   }
 
   func digests(after digest: Digest, limit: Int) -> [Digest] {
@@ -108,7 +123,14 @@ final class PageDatabase: PageStore, @unchecked Sendable {
     let pages = pages.sorted { $0.digest < $1.digest }
     // With placeholders first, LMDB's short-lived index pages don't interrupt those runs.
     for page in pages { try set(page.digest, to: Self.placeholder, replacing: false) }
-    for page in pages { try set(page.digest, to: page.bytes) }
+    var tagged: [UInt8] = []
+    for page in pages {
+      tagged.replaceSubrange(tagged.indices, with: page.bytes)
+      page.bytes.withUnsafeBytes {
+        Poly1305.appendTag(of: $0, key: Self.tagKey(for: page.digest), to: &tagged)
+      }
+      try set(page.digest, to: tagged)
+    }
     try check(witan_lmdb_commit(transaction), "write")
   }
 }

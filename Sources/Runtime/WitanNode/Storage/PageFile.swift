@@ -53,7 +53,7 @@ public final class PageFile: PageStore {
     compaction.withLock { end(&$0) }
     // The first write waits for space.
     do { _ = try opened() } catch is DiskFull {}
-    try SystemThread { [weak self] in
+    try SystemThread(named: "witan-compactor") { [weak self] in
       while let pause = self?.compact() { SystemClock.sleep(for: pause) }
     }.detach()
   }

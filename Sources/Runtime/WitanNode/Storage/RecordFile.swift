@@ -117,6 +117,7 @@ final class RecordFile {
     let count = (8 + length + Self.content - 1) / Self.content
     try reserve(size + count * Self.sector)
     var content = UInt64(length).encoded
+    content.reserveCapacity(min(count * Self.content, 2 * Self.step))
     var end = size
     var checksums = chain.bytes
     func writeFullSectors() throws {
@@ -144,8 +145,10 @@ final class RecordFile {
     let target = (end + Self.step - 1) / Self.step * Self.step
     let code = witan_reserve(file.descriptor, reserved, target - reserved)
     guard code == 0 else { throw File.failure("extend", file.path, code) }
-    // Written space is faster to sync than space that was only reserved.
-    try file.write([UInt8](repeating: 0, count: target - end), at: end)
+    // Written space is faster to sync than space that was only reserved. Large batches would gain nothing from it.
+    if end - size < Self.step / 32 {
+      try file.write([UInt8](repeating: 0, count: target - end), at: end)
+    }
     reserved = target
   }
 
@@ -158,25 +161,24 @@ final class RecordFile {
       content.withUnsafeBytes { bytes in
         let part = UnsafeRawBufferPointer(rebasing: bytes[index..<index + Self.content])
         sectors.append(contentsOf: part)
-        checksum(of: part, at: number).withBytes { sectors.append(contentsOf: $0[..<16]) }
+        Poly1305.appendTag(of: part, key: checksumKey(at: number), to: &sectors)
       }
       number += 1
     }
     return sectors
   }
 
-  private func checksum(of content: UnsafeRawBufferPointer, at number: Int) -> Digest {
+  private func checksumKey(at number: Int) -> Digest {
     var hash = SHA256()
     hash.update(chain)
     withUnsafeBytes(of: UInt64(number).littleEndian) { hash.update($0) }
-    hash.update(content)
     return hash.finish()
   }
 
   /// The chain after a batch is the digest of the previous one, and of these.
   private static func checksums(in sectors: ArraySlice<UInt8>) -> [UInt8] {
     stride(from: sectors.startIndex + sector, through: sectors.endIndex, by: sector)
-      .flatMap { sectors[$0 - 16..<$0] }
+      .reduce(into: []) { $0 += sectors[$1 - Poly1305.tagSize..<$1] }
   }
 
   // MARK: Reading
@@ -185,10 +187,8 @@ final class RecordFile {
   private func content(of number: Int, in bytes: [UInt8]) -> ArraySlice<UInt8>? {
     let start = number * Self.sector
     let isValid = bytes.withUnsafeBytes { bytes in
-      let content = UnsafeRawBufferPointer(rebasing: bytes[start..<start + Self.content])
-      return checksum(of: content, at: number).withBytes {
-        $0[..<16].elementsEqual(bytes[start + Self.content..<start + Self.sector])
-      }
+      Poly1305.verifies(
+        .init(rebasing: bytes[start..<start + Self.sector]), key: checksumKey(at: number))
     }
     return isValid ? bytes[start..<start + Self.content] : nil
   }

@@ -31,7 +31,7 @@ public final class TCPTransport: Transport {
     let bound = try exchange.begin(at: address, advertising: advertised, deliver)
     let loop = loop
     let exchange = exchange
-    let started = try SystemThread {
+    let started = try SystemThread(named: "witan-network") {
       loop.run()
       exchange.end()
     }

@@ -54,6 +54,9 @@ enum RecoveryCommands {
       ])
       return .success
     }
+    if difference.key.isEmpty {
+      output.warning("the rows are equal, but one program has made writes that the other hasn't")
+    }
     let range = RowRange(start: difference.key, end: difference.key)
     let isRow = difference.isApplications && !range.table.isEmpty
     func fact(_ key: String, _ title: String, _ bytes: [UInt8]?) -> Fact {

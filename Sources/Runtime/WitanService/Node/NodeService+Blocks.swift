@@ -191,7 +191,7 @@ extension Request {
   fileprivate var json: JSON {
     [
       "digest": .hex(digest.bytes), "client": .hex(client.bytes), "number": .unsigned(number),
-      "operations": .list(operations, JSON.hex),
+      "operations": .list(Array(operations), JSON.hex),
     ]
   }
 }

@@ -15,12 +15,16 @@ package struct SystemThread: Sendable {
   /// The number of threads that can run at the same time.
   package static var processors: Int { max(1, witan_processors()) }
 
-  /// Untouched pages of the stack cost nothing.
+  /// Untouched pages of the stack cost nothing. Tools such as `top` show the name, which may have 15 bytes.
   package init(
-    stackBytes: Int = 16 << 20, _ body: @escaping @Sendable () -> Void
+    named name: String? = nil, stackBytes: Int = 16 << 20, _ body: @escaping @Sendable () -> Void
   ) throws(Diagnostic) {
     var thread: UInt = 0
-    let context = Unmanaged.passRetained(Body(body))
+    let context = Unmanaged.passRetained(
+      Body {
+        if let name { witan_thread_name(name) }
+        body()
+      })
     let code = witan_thread_start(
       &thread, stackBytes,
       { context in

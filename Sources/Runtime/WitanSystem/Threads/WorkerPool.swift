@@ -11,12 +11,14 @@ package final class WorkerPool: Sendable {
   private let state: ConditionLock<State>
   private let threads: [SystemThread]
 
-  package init(threads count: Int) throws(Diagnostic) {
+  package init(named name: String? = nil, threads count: Int, stackBytes: Int = 16 << 20)
+    throws(Diagnostic)
+  {
     let state = ConditionLock(State())
     var threads: [SystemThread] = []
     for _ in 0..<max(1, count) {
       threads.append(
-        try SystemThread {
+        try SystemThread(named: name, stackBytes: stackBytes) {
           while let work = state.wait(for: { state -> (@Sendable () -> Void)?? in
             if !state.work.isEmpty { return state.work.removeFirst() }
             return state.isClosed ? .some(nil) : nil

@@ -46,6 +46,9 @@ extension Message {
       switch self {
       case .prePrepare(let sealed), .block(let sealed):
         sealed.body.requests.count.counted("request")
+      case .compactPrePrepare(let sealed):
+        "\(sealed.body.digests.count.counted("request")), \(sealed.body.included.count) included"
+      case .fetchRequests(let sealed): sealed.body.indices.count.counted("request")
       case .viewChange(let sealed):
         "stable #\(sealed.body.stable?.sequence ?? 0), \(sealed.body.locks.count.counted("lock"))"
       case .newView(let sealed):

@@ -60,7 +60,7 @@ extension TraceEntry {
       view = message.view
       sequence = message.sequence
       digest = message.digest.digits
-    case .checkpoint, .block, .fetchBlock:
+    case .checkpoint, .block, .fetchBlock, .fetchRequests:
       sequence = message.sequence
       digest = message.digest.digits
     case .decision, .fetchState, .chunk: sequence = message.sequence ?? 0

@@ -18,6 +18,8 @@ extension AdversaryContext {
     case .proved: sign(statement).map(Message.proved)
     case .fetchBlock: sign(statement).map(Message.fetchBlock)
     case .prePrepare(let sealed): reseal(sealed).map(Message.prePrepare)
+    case .compactPrePrepare(let sealed): reseal(sealed).map(Message.compactPrePrepare)
+    case .fetchRequests(let sealed): reseal(sealed).map(Message.fetchRequests)
     case .block(let sealed): reseal(sealed).map(Message.block)
     case .viewChange(let sealed): reseal(sealed).map(Message.viewChange)
     case .newView(let sealed): reseal(sealed).map(Message.newView)

@@ -125,6 +125,11 @@ struct Flooder: Adversary {
       let wanted = context.others.prefix(1).map { ViewChangeQuery.Name(signer: $0, digest: digest) }
       let body = ViewChangeQuery(wanted: wanted)
       return context.seal(kind, body, view: context.view).map(Message.fetchViewChanges)
+    case .fetchRequests:
+      return context.seal(
+        kind, MissingRequests(indices: [0]), view: context.view, sequence: sequence
+      )
+      .map(Message.fetchRequests)
     case .fetchState:
       let query = StateQuery(knownEpoch: 0)
       return context.seal(kind, query).map(Message.fetchState)

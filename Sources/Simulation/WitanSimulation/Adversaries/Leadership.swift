@@ -86,7 +86,7 @@ struct InvalidProposer: Adversary {
     guard let first = requests.first else { return [] }
     let other = Request(
       client: first.client, number: first.number.addingReportingOverflow(1).partialValue,
-      expiry: first.expiry, operations: first.operations, signature: first.signature)
+      expiry: first.expiry, operations: Array(first.operations), signature: first.signature)
     return [other] + requests.dropFirst()
   }
 }

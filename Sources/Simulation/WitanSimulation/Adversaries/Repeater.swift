@@ -37,7 +37,7 @@ struct Repeater: Adversary {
     else { return true }
     let epoch = signed.statement.epoch
     switch message {
-    case .status, .fetchBlock, .fetchState, .fetchViewChanges:
+    case .status, .fetchBlock, .fetchRequests, .fetchState, .fetchViewChanges:
       // The oldest query has the longest answer.
       if questions[signed.signer]?.signed?.statement.epoch != epoch {
         questions[signed.signer] = message

@@ -145,7 +145,7 @@ extension Message {
     guard let statement = signed?.statement else { return (nil, nil) }
     return switch statement.kind {
     case .prePrepare, .prepare, .commit: (statement.view, statement.sequence)
-    case .checkpoint, .decision, .block, .fetchBlock: (nil, statement.sequence)
+    case .checkpoint, .decision, .block, .fetchBlock, .fetchRequests: (nil, statement.sequence)
     case .viewChange, .newView, .fetchViewChanges: (statement.view, nil)
     case .status, .fetchState, .manifest, .chunk, .evidence, .proved, .reply, .answer: (nil, nil)
     }

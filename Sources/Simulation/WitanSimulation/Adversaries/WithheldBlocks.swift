@@ -62,7 +62,9 @@ struct BlockWithholder: Adversary {
       record(proposal.body, context)
       let isWithheld = withheld.contains(proposal.body.digest)
       context.pass(message, to: isWithheld ? audience.among(context.smallestQuorum) : audience)
-      let isWithdrawal = proposal.body.requests.contains { $0.operations == Self.withdrawal }
+      let isWithdrawal = proposal.body.requests.contains {
+        $0.operations.elementsEqual(Self.withdrawal)
+      }
       if isWithdrawal { ask([Self.write], &context) }
     case .prepare(let vote), .commit(let vote):
       let isWithheld = withheld.contains(vote.statement.digest)

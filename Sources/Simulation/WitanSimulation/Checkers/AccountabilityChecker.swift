@@ -99,6 +99,12 @@ public struct AccountabilityChecker: Checker {
     var audit = Audit(verifier)
     for machine in cluster.machines.indices where context.isCorrect(machine) {
       for record in cluster.machines[machine].disk.recordsForAudits { audit.add(record) }
+      // The latest decision is on the disk before an operator could read it.
+      if cluster.machines[machine].isUp,
+        let decision = cluster.machines[machine].host.decision(at: fork)
+      {
+        audit.add(Journal.Record.decided(decision.certificate))
+      }
     }
     let verdict = audit.findings()
     self.verdict = verdict

@@ -23,7 +23,10 @@ struct MessageRules {
       "only its signer may send it")
     WirePart(message).visit { check($0, in: message) }
     switch message {
-    case .prePrepare(let proposal): check(proposal: proposal)
+    case .prePrepare(let proposal):
+      check(proposal.signed, proposing: proposal.body.header, with: proposal.body.requests)
+    case .compactPrePrepare(let proposal):
+      check(proposal.signed, proposing: proposal.body.header, with: proposal.body.included)
     case .viewChange(let change): check(change)
     case .newView(let newView): check(newView)
     case .decision(let decision): check(decision.body.certificate, of: decision.body.block.header)
@@ -131,9 +134,9 @@ struct MessageRules {
 
   // MARK: Parts that belong together
 
-  private mutating func check(proposal: Sealed<Block>) {
-    let header = proposal.body.header
-    let requests = proposal.body.requests
+  private mutating func check(
+    _ proposal: SignedStatement, proposing header: BlockHeader, with requests: [Request]
+  ) {
     let limits = parameters(of: header.epoch)
     demand(proposal.signer == leader(of: proposal.statement), "only the leader proposes")
     demand(
@@ -141,7 +144,8 @@ struct MessageRules {
         && header.proposer == proposal.signer, "a block names its own place and proposer")
     demand(Set(requests.map(\.digest)).count == requests.count, "a block has no request twice")
     demand(
-      requests.count <= limits.blockRequestLimit && proposal.body.footprint <= limits.blockByteLimit
+      requests.count <= limits.blockRequestLimit
+        && requests.map(\.footprint).reduce(0, +) <= limits.blockByteLimit
         && requests.allSatisfy { $0.footprint <= limits.requestByteLimit },
       "a block is within the limits")
   }

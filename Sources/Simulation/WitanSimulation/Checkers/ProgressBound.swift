@@ -119,7 +119,7 @@ public struct ProgressBound: Sendable {
     let validationTime =
       longest(times.validationTime) * (times.judging == .none ? 1 : 2) + longest(times.solverTime)
       * 4
-      + max(longest(times.saveTime), longest(times.queryTime))
+      + max(longest(times.saveTime), longest(times.queryTime)) + longest(times.executionTime)
     let parameters = cluster.parameters
     let signatures =
       parameters.window * UInt64(cluster.machines.count) + UInt64(parameters.blockRequestLimit)

@@ -7,6 +7,7 @@ public struct StateChecker: Checker {
   private struct Result {
     let request: Digest
     let operations: [[UInt8]]
+    let hasSeparateCalls: Bool
     let number: UInt64
     let sequence: SequenceNumber
     let bytes: [UInt8]
@@ -16,6 +17,8 @@ public struct StateChecker: Checker {
     let call: ClientCall
     /// The latest certified state that its client had read when it began.
     let shown: SequenceNumber
+    /// Its place among all calls.
+    let order: Int
   }
 
   private struct Command: Hashable {
@@ -31,6 +34,8 @@ public struct StateChecker: Checker {
   package private(set) var history: [BlockInput] = []
   /// The last sequence number that the reference application executed.
   public private(set) var frontier: SequenceNumber = 0
+  /// The reference's rows at the last checkpoint, in the trees that a host makes of them.
+  private var stored: StateMap
   private var roots: [SequenceNumber: Digest]
   /// The states of the latest checkpoints, oldest first.
   private var states: [(sequence: SequenceNumber, application: Deployment)] = []
@@ -43,6 +48,9 @@ public struct StateChecker: Checker {
   private var credit: [Command: Int] = [:]
   /// The latest certified state that each client read.
   private var shown: [Int: SequenceNumber] = [:]
+  private var callCount = 0
+  /// The last command of each client that has had a result.
+  private var lastCommand: [Int: (order: Int, block: SequenceNumber)] = [:]
   private var results: [PublicKey: [Result]] = [:]
   /// The last sequence number before each epoch but the first.
   private var epochStarts: [Epoch: SequenceNumber] = [:]
@@ -74,6 +82,7 @@ public struct StateChecker: Checker {
   public init(_ context: CheckerContext) {
     self.context = context
     reference = context.application
+    stored = reference.state
     frontier = context.genesis.firstHeight
     roots = [0: context.genesis.applicationRoot]
     roots[frontier] = context.genesis.applicationRoot
@@ -147,7 +156,9 @@ public struct StateChecker: Checker {
     let node = observation.node
     switch observation.event {
     case .called(let call, let tag):
-      calls[CallName(client: node, tag: tag)] = OpenCall(call: call, shown: shown[node] ?? 0)
+      calls[CallName(client: node, tag: tag)] = OpenCall(
+        call: call, shown: shown[node] ?? 0, order: callCount)
+      callCount += 1
       changeCredit(for: call, of: node, by: 1)
     case .clientRestarted: shown[node] = nil
     case .finished(let finished):
@@ -218,7 +229,12 @@ public struct StateChecker: Checker {
       return "accepts a result at a sequence number that no correct machine has executed"
     }
     switch open.call.kind {
-    case .commands(let commands): return fault(in: outcome, of: commands, by: client)
+    case .commands(let commands):
+      let previous = lastCommand.updateValue((open.order, outcome.block), forKey: node)
+      if let previous, previous.order > open.order || previous.block > outcome.block {
+        return "its commands run in another order than they were called"
+      }
+      return fault(in: outcome, of: commands, by: client)
     case .row(let key) where outcome.requestReceipt != nil:
       return fault(in: outcome, of: [Request.separateCalls + key], by: client)
     case .row(let key):
@@ -261,7 +277,7 @@ public struct StateChecker: Checker {
       guard ran.sequence == outcome.block, let all = try? CallResult.all(in: ran.bytes) else {
         return false
       }
-      guard ran.operations.first == Request.separateCalls else {
+      guard ran.hasSeparateCalls else {
         return ran.operations == operations && all == outcome.results
       }
       return zip(ran.operations.dropFirst(), all).contains {
@@ -275,7 +291,7 @@ public struct StateChecker: Checker {
   private mutating func check(_ request: Request, reply: [UInt8], _ observation: Observation) {
     let results = (try? CallResult.all(in: reply)) ?? []
     var alone = results.last == .aborted(.deferred) ? [] : [request]
-    if request.operations.first == Request.separateCalls {
+    if request.hasSeparateCalls {
       alone = zip(request.operations.dropFirst(), results).filter { $1 != .aborted(.deferred) }.map
       {
         Request(
@@ -306,7 +322,8 @@ public struct StateChecker: Checker {
       if kept.count >= Self.resultsKept { kept.removeFirst() }
       kept.append(
         Result(
-          request: request.digest, operations: request.operations, number: request.number,
+          request: request.digest, operations: Array(request.operations),
+          hasSeparateCalls: request.hasSeparateCalls, number: request.number,
           sequence: frontier, bytes: bytes))
       results[request.client] = kept
     }
@@ -314,10 +331,21 @@ public struct StateChecker: Checker {
     recent.append((frontier, reference))
     changedBytes = execution.isCheckpoint ? 0 : changedBytes + reference.output.changedBytes
     guard execution.isCheckpoint else { return }
-    try? reference.state.commit()
-    roots[frontier] = reference.root
+    recordRoot(observation)
     if states.count >= Self.statesKept { states.removeFirst() }
     states.append((frontier, reference))
+  }
+
+  /// A root with runs depends on the earlier checkpoints. Its rows must still be those of the reference's single tree.
+  private mutating func recordRoot(_ observation: Observation) {
+    stored.adoptChanges(of: reference.state)
+    stored =
+      (try? stored.hashed(runThreshold: Int(parameters(at: frontier).runThreshold))) ?? stored
+    try? reference.state.commit()
+    roots[frontier] = stored.savedRoot
+    if (try? stored.mergedRoot) != reference.root {
+      findings.add(.state, at: observation, frontier, detail: "stores other rows than were written")
+    }
   }
 
   private mutating func checkPlace(of execution: Execution, _ observation: Observation) {

@@ -203,7 +203,7 @@ package struct Clients: RandomAccessCollection, Sendable {
     let request = receipt.request
     var forged = receipt
     forged.request = Request(
-      number: request.number, expiry: request.expiry, operations: request.operations + [[0]],
+      number: request.number, expiry: request.expiry, operations: Array(request.operations) + [[0]],
       signer: all[client].signer, chain: genesis.digest)
     let node = fabric.names.count + client
     fabric.emit(.clients, node, .presented(receipt, isForged: false, from: all[client].trusted))

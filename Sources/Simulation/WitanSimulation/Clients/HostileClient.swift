@@ -68,7 +68,7 @@ struct HostileClient: Sendable {
       let signature = number.isMultiple(of: 2) ? request(2).signature : Signature()
       let forged = Request(
         client: honest.client, number: honest.number, expiry: honest.expiry,
-        operations: honest.operations, signature: signature)
+        operations: Array(honest.operations), signature: signature)
       return [(forged, machines)]
     }
   }

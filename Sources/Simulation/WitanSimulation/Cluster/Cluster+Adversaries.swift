@@ -132,6 +132,13 @@ extension Cluster {
 
   /// Passes a message of the replica to its adversary.
   mutating func sendDishonestly(_ message: Message, from index: Int, to receiver: ReplicaID?) {
+    var message = message
+    // Most attacks on a proposal need its requests. In every third slot, the adversary gets only their digests.
+    if case .compactPrePrepare(let compact) = message,
+      !compact.statement.sequence.rawValue.isMultiple(of: 3)
+    {
+      message = machines[index].host.whole(compact).map(Message.prePrepare) ?? message
+    }
     let acts = act(at: index) { adversary, context in
       context.coalition.remember(message)
       adversary.send(message, to: Audience(receiver), &context)

@@ -32,6 +32,8 @@ extension Cluster {
     /// The times that a save of the state, the answer to a query and a run of the solver take; nil is none.
     public var saveTime: Distribution?
     public var queryTime: Distribution?
+    /// The time for which another thread executes a block.
+    public var executionTime: Distribution?
     public var solverTime: Distribution?
     /// The share of claims that each machine's solver leaves open. Machines differ in which these are.
     public var undecided = 0.0

@@ -216,7 +216,7 @@ extension Cluster {
     fabric.emit(.reports, index, .started(life: life))
     if fabric.log.observed.contains(.seam), machines[index].host.engine.replica.isTrusted {
       let executed = machines[index].host.engine.replica.executed
-      let root = machines[index].host.application.root
+      let root = machines[index].host.application.state.savedRoot
       fabric.emit(.seam, index, .restored(executed, root: root))
     }
     overlay?.enter(index, on: &fabric)
@@ -260,11 +260,12 @@ extension Machine {
       disk.moveJournalAside(for: life + 1)
       ends.recordLoss()
       repliedUpTo = 0
+      repliedNumbers = [:]
     } else {
       ends.recordStart { [end = disk.end] in $0 == end }
     }
     isOutdated = false
-    repliedBeforeStart = repliedUpTo
+    executions = [:]
     if journalWatch != nil {
       journalWatch = JournalWatch()
       host.engine.isTraced = true

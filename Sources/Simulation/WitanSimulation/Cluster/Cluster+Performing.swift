@@ -33,7 +33,7 @@ extension Cluster {
       || !machines[index].isHonest
     let isAsked =
       fabric.log.observed.contains(.seam) || hasCosts || machines[index].bug != nil
-      || machines[index].actionsLeft != nil
+      || machines[index].actionsLeft != nil || configuration.executionTime != nil
     let topics: Question.Topics =
       !machines[index].isHonest
       ? .all : isAsked ? [.judging, .blocks] : configuration.validationTime == nil ? [] : .judging
@@ -128,6 +128,10 @@ extension Cluster {
     case .write, .checkInBackground:
       let uptime = machines[index].clock.monotonic(at: fabric.now)
       machines[index].timeouts.begin(task: number, at: uptime)
+    case .ask(.execute(let execution)):
+      let job = machines[index].host.begin(execution)
+      machines[index].executions[number] = job
+      if job == nil { machines[index].tasks[number] = nil }
     default: break
     }
     fabric.queue.schedule(.task, node: index, number: number, at: fabric.now + span)
@@ -150,6 +154,7 @@ extension Cluster {
     case .checkInBackground(let frames):
       return sample(.uniform(low: 0, high: 150)).map { $0 + timeToCheck(frames) }
     case .query: return sample(configuration.queryTime)
+    case .ask(.execute): return sample(configuration.executionTime)
     case .solve: return sample(configuration.solverTime)
     // A block is delayed even if its requests were checked before: an immediate response would test less.
     case .ask(.offer), .ask(.validate): return sample(configuration.validationTime)
@@ -174,15 +179,15 @@ extension Cluster {
     machines[index].tasks[event.number] = nil
     let uptime = machines[index].clock.monotonic(at: fabric.now)
     machines[index].timeouts.end(task: event.number, at: uptime)
-    complete(action, at: index)
+    complete(action, at: index, job: machines[index].executions.removeValue(forKey: event.number))
     if machines[index].isUp { perform(at: index) }
   }
 
-  private mutating func complete(_ action: HostAction, at index: Int) {
+  private mutating func complete(_ action: HostAction, at index: Int, job: ExecutionJob? = nil) {
     let moment = machines[index].clock.moment(at: fabric.now)
     switch action {
     case .ask(let question):
-      guard let response = response(to: question, at: index) else { return }
+      guard let response = response(to: question, at: index, job: job) else { return }
       machines[index].host.handle(.response(response), at: moment)
     case .write, .rewrite:
       let hadCheckpoint = machines[index].life == 0 || machines[index].host.stableCheckpoint != nil
@@ -207,7 +212,8 @@ extension Cluster {
         .reports, index, .lapsed("it replies from sessions that are newer than its state"))
     } else if meant.body.number == 0, meant.body.outcome != .refused(.notServing),
       !connections.isEmpty, machines[index].journalWatch != nil,
-      meant.statement.sequence.next < machines[index].repliedBeforeStart
+      let replied = machines[index].repliedNumbers[meant.body.client],
+      meant.statement.sequence.next < replied.sequence, meant.body.lastNumber < replied.number
     {
       // Only probes show this. Other refusals may be those of a block that is executed again.
       fabric.emit(
@@ -215,6 +221,11 @@ extension Cluster {
     }
     if case .result = meant.body.outcome {
       machines[index].repliedUpTo = max(machines[index].repliedUpTo, meant.statement.sequence)
+      if meant.statement.sequence == machines[index].repliedUpTo {
+        machines[index].repliedNumbers[meant.body.client] = (
+          meant.body.number, meant.statement.sequence
+        )
+      }
     }
     if fabric.log.observed.contains(.messages) {
       fabric.emit(.messages, index, .replied(copy meant))
@@ -233,8 +244,14 @@ extension Cluster {
   // MARK: Applications
 
   /// The response of the application, or of the adversary in its place.
-  mutating func response(to question: Question, at index: Int) -> Response? {
-    var response = machines[index].host.respond(to: question)
+  mutating func response(to question: Question, at index: Int, job: ExecutionJob? = nil)
+    -> Response?
+  {
+    var response =
+      if let job { machines[index].host.finish(job.run()) } else {
+        machines[index].host.respond(to: question)
+      }
+    if job != nil, response == nil { return nil }
     if hasCosts, case .execute(let execution) = question {
       // The replies to a block share one signature.
       spend(costs.execute * UInt64(execution.requests.count) + costs.sign, at: index)

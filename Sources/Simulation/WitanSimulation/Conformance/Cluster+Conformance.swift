@@ -101,14 +101,40 @@ extension Cluster {
     case .rewrite(let records): checkWrite(records, isWhole: true, at: index, &own)
     case .send(let message, let receiver?): checkDisclosure(message, from: index, to: receiver)
     case .ask(.execute(let execution)):
-      conformance?.execute(execution.header)
+      checkDecision(at: execution.sequence, of: index)
+      conformance?.execute(execution.header, by: Int(own.id.rawValue))
       reportDeviation(at: index, "executes block \(execution.sequence)")
     default: break
     }
     if !own.certified.isEmpty { own.findVotes { conformance?.members(of: $0) } }
     for statement in own.all {
+      if [.prePrepare, .prepare, .status].contains(statement.kind) {
+        checkEarly(statement, of: index)
+      }
       conformance?.send(statement, of: Int(own.id.rawValue))
       reportDeviation(at: index, "lets out its \(statement.words)")
+    }
+  }
+
+  /// A decision is a fact about the network, and no state of the member. So it counts before it is durable.
+  private mutating func checkDecision(at sequence: SequenceNumber, of index: Int) {
+    let member = Int(machines[index].id.rawValue)
+    for case .record(.decided(let proof)) in machines[index].disk.steps
+    where proof.sequence == sequence {
+      conformance?.record(.record(.decided(proof)), of: member)
+    }
+  }
+
+  /// A prepare or status may overtake locks and decisions that aren't durable yet: its rules read nothing that those change.
+  private mutating func checkEarly(_ statement: Statement, of index: Int) {
+    let member = Int(machines[index].id.rawValue)
+    for step in machines[index].disk.steps {
+      if case .record(let record) = step, record.sequence == nil { return }
+      guard case .message(let message, _) = step, message.signed?.statement == statement else {
+        continue
+      }
+      conformance?.record(step, of: member)
+      return reportDeviation(at: index, step.words)
     }
   }
 
@@ -162,7 +188,7 @@ extension Cluster {
     if machines[index].journalWatch?.begin(records, isWhole: isWhole) == true,
       let journal = machines[index].journalWatch?.journal,
       let loss = machines[index].host.loss(inRestartFrom: journal)
-        ?? (journal.lastDecided < machines[index].repliedUpTo
+        ?? (journal.lastLocked < machines[index].repliedUpTo
           ? "blocks whose results it has sent" : nil)
     {
       fabric.emit(.reports, index, .lapsed("in a restart it would forget \(loss)"))

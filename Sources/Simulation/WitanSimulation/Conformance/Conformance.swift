@@ -145,7 +145,14 @@ package struct Conformance: Sendable {
     }
   }
 
-  mutating func execute(_ header: BlockHeader) { demand(.execute, model.facts.number(header)) }
+  /// Replies follow at once, so their rule on durability is checked here, against the durable steps.
+  mutating func execute(_ header: BlockHeader, by n: Int) {
+    demand(.execute, model.facts.number(header))
+    let stable = model.facts.subjects[position(of: n).block].height
+    if header.height.rawValue > max(stable, model.value(named: "mayHaveReached", of: n)) {
+      broken = broken ?? "reply.durable"
+    }
+  }
 
   /// A statement of a member leaves its machine.
   mutating func send(_ statement: Statement, of n: Int) {

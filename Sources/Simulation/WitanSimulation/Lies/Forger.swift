@@ -65,6 +65,9 @@ struct Forger {
     if part.type == ObjectIdentifier([Request].self) {
       return Block.payload(of: part.children.compactMap { $0.value(as: Request.self)?.digest })
     }
+    if part.type == ObjectIdentifier([Digest].self) {
+      return Block.payload(of: part.children.compactMap { try? Digest(decoding: $0.bytes) })
+    }
     return part.value(as: BlockHeader.self)?.digest ?? part.value(as: Membership.self)?.digest
       ?? part.value(as: CheckpointSummary.self)?.digest
       ?? (part.shape == .record ? part.value as? any StatementBody : nil)?.statementDigest
@@ -97,7 +100,7 @@ struct Forger {
       else { return }
       part = WirePart(
         Request(
-          number: request.number, expiry: request.expiry, operations: request.operations,
+          number: request.number, expiry: request.expiry, operations: Array(request.operations),
           signer: own, chain: context.chain))
     } else if let query = part.value(as: Query.self), draw.chance(0.7) {
       part = WirePart(

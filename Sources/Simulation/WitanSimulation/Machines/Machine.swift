@@ -60,8 +60,10 @@ package struct Machine: HostHarness, Sendable {
   var stateQuestions: (receivers: [ReplicaID], knownEpoch: Epoch) = ([], 0)
   /// The last block whose results it has sent with this journal.
   var repliedUpTo: SequenceNumber = 0
-  /// The same before its present run.
-  var repliedBeforeStart: SequenceNumber = 0
+  /// The highest number of each client whose result it has sent, with its block.
+  var repliedNumbers: [PublicKey: (number: UInt64, sequence: SequenceNumber)] = [:]
+  /// The executions in progress, by their tasks.
+  var executions: [UInt32: ExecutionJob] = [:]
   /// The events that occurred while it was suspended.
   var missed: [UInt64] = []
   /// The actions in progress, by number.

@@ -70,6 +70,8 @@ extension Message {
     switch self {
     case .prePrepare(let sealed), .block(let sealed):
       for request in sealed.body.requests { visit(request.signature) }
+    case .compactPrePrepare(let sealed):
+      for request in sealed.body.included { visit(request.signature) }
     case .request(let request): visit(request.signature)
     case .decision(let sealed): sealed.body.certificate.commits.signatures.forEach(visit)
     case .manifest(let sealed):
@@ -97,6 +99,7 @@ extension Message {
     func bytes(of block: Block) -> Int { block.requests.reduce(0) { $0 + $1.operationBytes } }
     return switch self {
     case .prePrepare(let sealed), .block(let sealed): bytes(of: sealed.body)
+    case .compactPrePrepare(let sealed): sealed.body.included.reduce(0) { $0 + $1.operationBytes }
     case .decision(let sealed): bytes(of: sealed.body.block)
     case .request(let request): request.operationBytes
     case .chunk(let sealed): sealed.body.byteCount

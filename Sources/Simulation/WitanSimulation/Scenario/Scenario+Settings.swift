@@ -47,6 +47,9 @@ extension Scenario {
       "save-time", \.saveTime, .distribution, "time a save of the state takes, besides its sync"),
     Setting(
       "query-time", \.queryTime, .distribution, "time an application needs to answer a query"),
+    Setting(
+      "execution-time", \.executionTime, .distribution,
+      "time an application needs to execute a block"),
     Setting("solver-time", \.solverTime, .distribution, "time the solver needs for a claim"),
     Setting("undecided", \.undecided, .probability, "share of claims that each solver leaves open"),
     Setting(
@@ -130,6 +133,12 @@ extension Scenario {
     Setting(
       "budget", \.budget, .size(1_024...(1 << 29)),
       "budget of a request, and half that of a block, unless they are the default ones"),
+    Setting(
+      "digest-threshold", \.digestThreshold, .integer(0...UInt32.max),
+      "bytes of requests from which a leader proposes their digests"),
+    Setting(
+      "run-threshold", \.runThreshold, .integer(0...UInt32.max),
+      "written rows above which a checkpoint may store them as a run"),
     Setting("batch-delay", \.batchDelay, .duration(), "time that a busy leader gathers requests"),
     Setting(
       "certification-delay", \.certificationDelay, .duration(),

@@ -93,10 +93,14 @@ public struct Scenario: Hashable, Sendable {
   public var judge = ClaimJudge.none
   /// The time that applications need to validate a request or block; nil is none.
   public var validationTime: Distribution?
-  /// The times that a save of the state, the answer to a query and a run of the solver take; nil is none.
+  /// The times that the execution of a block, a save of the state, the answer to a query and a run of the solver take; nil is none.
+  public var executionTime: Distribution?
   public var saveTime: Distribution?
   public var queryTime: Distribution?
   public var solverTime: Distribution?
+  /// The network's parameters with these names.
+  public var digestThreshold = Parameters().digestThreshold
+  public var runThreshold = Parameters().runThreshold
   /// The share of claims that each machine's solver leaves open.
   public var undecided = 0.0
   /// The number of keys that administer the network.
@@ -181,6 +185,7 @@ public struct Scenario: Hashable, Sendable {
     configuration.validationTime = validationTime
     configuration.delivery = usesInbox ? .inbox : .direct
     configuration.saveTime = saveTime
+    configuration.executionTime = executionTime
     configuration.queryTime = queryTime
     configuration.solverTime = solverTime
     configuration.undecided = undecided
@@ -214,6 +219,8 @@ public struct Scenario: Hashable, Sendable {
     }
     configuration.parameters.batchDelay = Duration(batchDelay)
     configuration.parameters.certificationDelay = Duration(certificationDelay)
+    configuration.parameters.digestThreshold = digestThreshold
+    configuration.parameters.runThreshold = runThreshold
     configuration.entries = entries
     configuration.parameters.sessionHorizon = horizon
     configuration.parameters.sessionLimit = sessions

@@ -115,6 +115,10 @@ public enum Feature: String, CaseIterable, Sendable {
   case directDelivery = "direct-delivery"
   /// Saves, queries and solver runs take time.
   case slowWork = "slow-work"
+  /// Even small blocks are proposed by digest, as under load.
+  case digests
+  /// Even small checkpoints are stored as runs, as under load.
+  case runs
   /// The state has hundreds of pages, which some replica has to fetch.
   case largeState = "large-state"
   /// Pages of stored states are damaged.
@@ -161,7 +165,8 @@ public enum Feature: String, CaseIterable, Sendable {
     // Most scenarios have a node's settings.
     case .directDelivery, .batchDelay: 0.03
     case .certificationDelay: 0.06
-    case .manyCalls, .slowWork: 0.5
+    case .manyCalls, .slowWork, .runs: 0.5
+    case .digests: 0.4
     // Each takes some windows of blocks.
     case .governance: 0.2
     case .episodes: 0.45
@@ -249,7 +254,10 @@ extension Scenario {
     case .smallBudget: return budget != nil
     case .largeValues: return largeValues != nil
     case .directDelivery: return !usesInbox
-    case .slowWork: return saveTime != nil || queryTime != nil || solverTime != nil
+    case .slowWork:
+      return saveTime != nil || queryTime != nil || solverTime != nil || executionTime != nil
+    case .digests: return digestThreshold < Parameters().digestThreshold
+    case .runs: return runThreshold < Parameters().runThreshold
     case .longAbsence: return faults.count { $0.feature == .governance } >= Bounds.lineage
     default: return faults.contains { $0.feature == feature }
     }

@@ -65,6 +65,7 @@ extension Scenario {
     draft.drawAbsence(&draw)
     draft.drawLargeValues(&draw)
     draft.drawBudget(&draw)
+    draft.drawThresholds(&draw)
     draft.drawFloods(&draw)
     self = draft.scenario
   }
@@ -220,6 +221,7 @@ struct ScenarioDraft {
     func time(upTo most: Micros) -> Distribution {
       .uniform(low: 0, high: min(most, .milliseconds(draw.pick([2, 20, 200]) ?? 2)).rawValue)
     }
+    scenario.executionTime = time(upTo: scenario.viewTimeout / 8)
     scenario.saveTime = time(upTo: .seconds(1))
     scenario.queryTime = time(upTo: .seconds(1))
     if scenario.judge != .none || isCustom {

@@ -76,9 +76,15 @@ extension ScenarioDraft {
     if draw.chance(profile.share(of: .manyCalls)), isCustom || scenario.application.isStore,
       !scenario.features.contains(.shortMemory), scenario.clients <= 5
     {
-      scenario.calls = draw.integer(in: 2...4)
+      scenario.calls = draw.pick([2, 3, 4, 6]) ?? 2
     }
     if draw.chance(profile.share(of: .directDelivery)) { scenario.delivery = .direct }
+  }
+
+  /// The forms of proposals and checkpoints that a real network uses only under a load that is too slow to simulate.
+  mutating func drawThresholds(_ draw: inout Draw) {
+    if draw.chance(profile.share(of: .digests)) { scenario.digestThreshold = 0 }
+    if draw.chance(profile.share(of: .runs)) { scenario.runThreshold = draw.integer(in: 0...2) }
   }
 
   /// One or two short floods of a stranger, whose frames take time.

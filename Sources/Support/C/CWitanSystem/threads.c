@@ -40,6 +40,14 @@ int witan_thread_start(uintptr_t *thread, long stack_bytes, void *(*body)(void *
   return code;
 }
 
+void witan_thread_name(const char *name) {
+#ifdef __APPLE__
+  pthread_setname_np(name);
+#else
+  pthread_setname_np(pthread_self(), name);
+#endif
+}
+
 uintptr_t witan_thread_self(void) { return (uintptr_t)pthread_self(); }
 void witan_thread_join(uintptr_t thread) { pthread_join((pthread_t)thread, NULL); }
 void witan_thread_detach(uintptr_t thread) { pthread_detach((pthread_t)thread); }

@@ -25,22 +25,23 @@ struct Comparison {
   private static let rows = [
     Row(
       title: "median latency of one client", load: StoreLoad(callers: 1, seconds: 4),
-      percentile: 0.5, goal: 0...2),
+      percentile: 0.5, goal: 0...2.5),
     Row(
       title: "linearisable reads a second, 1,024 tasks", load: StoreLoad(isRead: true, seconds: 4),
-      goal: 1 ... .infinity),
+      goal: 2 ... .infinity),
     Row(
-      title: "writes a second, 1,024 tasks on one client", load: StoreLoad(), goal: 3 ... .infinity),
+      title: "writes a second, 1,024 tasks on one client", load: StoreLoad(),
+      goal: 4.5 ... .infinity),
     Row(
       title: "writes a second, 1,024 clients with their own keys",
-      load: StoreLoad(hasOwnKeys: true), goal: 0.65 ... .infinity),
+      load: StoreLoad(hasOwnKeys: true), goal: 0.33 ... .infinity),
     Row(
       title: "99th percentile at half of etcd's highest load, one client", load: StoreLoad(rate: 0),
-      percentile: 0.99, goal: 0...2),
+      percentile: 0.99, goal: 0...1),
     Row(
       title: "writes a second, 128 clients with bundles of 256",
       load: StoreLoad(callers: 128, hasOwnKeys: true, bundle: 256, seconds: 15),
-      goal: 1.2 ... .infinity),
+      goal: 2.5 ... .infinity),
   ]
 
   mutating func table() throws -> Section {

@@ -24,19 +24,20 @@ extension Limits {
       """
       Each member has four cores, 1 Gbit/s, and the costs `\(prices)`. Messages take 30 to 70 ms. A burst of bundles
       arrives at once, and is timed until all members have executed it. Checkpoints cost nothing here, and `minimum-view-timeout` is a
-      minute. The last column is calculated: the leader sends each block to all others.
+      minute. The last column is calculated: the limit of a leader that sent whole blocks instead of digests.
       """)
     let rows = results.map {
       [Human.count($0.size), $0.latency.asTime, $0.rate.asCount, $0.limit.asCount]
     }
     section.add(
       table: rows, "members", "a lone write", "writes a second in bundles",
-      "limit of the leader's link")
+      "limit with whole blocks")
     let lines = [
       LineChart.Line(
         name: "simulated", points: results.map { .init(x: Double($0.size), y: $0.rate) }),
       LineChart.Line(
-        name: "the leader's link", points: results.map { .init(x: Double($0.size), y: $0.limit) }),
+        name: "limit with whole blocks",
+        points: results.map { .init(x: Double($0.size), y: $0.limit) }),
     ]
     section.add(
       LineChart(

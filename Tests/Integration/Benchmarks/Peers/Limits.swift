@@ -11,50 +11,25 @@ enum Limits {
   static func syncs() throws -> Section {
     var section = Section("Slow disks")
     let probe = try Probe()
-    let rows = try [4_000, 10_000].map { (delay: UInt64) in
-      let runs = try (0..<3).map { _ in
-        let (fast, slow) = try (probe.run(lone), probe.run(lone, delay: delay))
-        return (
-          sync: slow[.slept] / slow[.syncs] / 1e6,
-          latency: slow.tally.latency(0.5) - fast.tally.latency(0.5)
-        )
-      }
-      let (sync, latency) = (runs.map(\.sync).median, runs.map(\.latency).median)
+    let overlapping = StoreLoad(callers: 64, hasOwnKeys: true, rate: 50, keys: 8_192, seconds: 4)
+    let loads = [
+      ("one client", lone, 1.15), ("50 requests a second, which overlap", overlapping, 2),
+    ]
+    let rows = try loads.map { name, load, limit in
+      let (fast, slow) = try (probe.run(load), probe.run(load, delay: 100_000))
+      let sync = slow[.slept] / slow[.syncs] / 1e6
+      let latency = slow.tally.latency(0.5) - fast.tally.latency(0.5)
       return [
-        sync.asTime, latency.asTime, (latency / sync).asRatio,
-        section.judge(latency / sync, 0...2.1),
+        name, sync.asTime, latency.asTime, (latency / sync).asRatio,
+        section.judge(latency / sync, 0...limit),
       ]
     }
-    section.add("A request waits for two syncs in sequence: those of its lock and of its decision.")
-    section.add(table: rows, "added to each sync", "added to one client's median", "ratio", "goal")
-    return section
-  }
-
-  static func costs() throws -> Section {
-    var section = Section("What a write costs")
-    let probe = try Probe()
-    try probe.network.load("--keys \(StoreLoad.million) --fill --clients 32 --bundle 256")
-    let loads: KeyValuePairs = [
-      "one client": lone,
-      "1,024 clients with their own keys": StoreLoad(hasOwnKeys: true, seconds: 6),
-      "1,024 tasks on one client": StoreLoad(seconds: 6),
-      "bundles of 256": StoreLoad(callers: 128, hasOwnKeys: true, bundle: 256),
-    ]
-    var rows: [[String]] = []
-    for var (name, load) in loads {
-      for keys in [8_192, StoreLoad.million] {
-        load.keys = keys
-        let costs = try probe.run(load)
-        let counts = [costs[.signatures], costs[.checks], costs[.syncs]].map(Human.number)
-        rows.append(
-          [name, Human.count(keys), costs.tally.perSecond.asCount, costs.seconds.asTime] + counts)
-        name = ""
-      }
-    }
-    section.add("For all four nodes together, in a state of a million keys:")
     section.add(
-      table: rows, "load", "keys written", "a second", "processor time", "signatures", "checks",
-      "syncs")
+      "A request waits for the sync of its block's lock. Under load, it also waits for the rest of a sync in progress."
+    )
+    section.add(
+      table: rows, "load", "added to each sync", "added to the median", "syncs in sequence", "limit"
+    )
     return section
   }
 
@@ -91,8 +66,8 @@ enum Limits {
     }
     section.add(
       """
-      Requests arrive twice as fast as a quarter of these clients got replies. Each key has one request in progress and repeats
-      it; its other calls wait in the client. Counts are for one request on all nodes, before and during the overload. Medians of three runs:
+      Requests arrive twice as fast as a quarter of these clients got replies. Each key has one request in progress, and repeats
+      it. Counts are for one request on all nodes, before and during the overload. Medians of three runs:
       """)
     section.add(
       table: rows, "load", "requests a second", "at twice the load", "ratio", "goal",

@@ -3,12 +3,19 @@ import Harness
 
 /// Nodes that run with `probe.c`.
 struct Probe {
-  enum Counter: CaseIterable { case delay, slept, syncs, signatures, checks, bytes }
+  enum Counter: CaseIterable {
+    case delay, slept, syncs, signatures, checks, bytes, received, hashed, allocations,
+      replicaAllocations
+  }
 
   /// The costs of all nodes together for one operation.
   struct Costs {
     let tally: StoreLoad.Tally
     let seconds: Double
+    /// Processor time by the name of the thread, and that of the client.
+    let threadSeconds: [String: Double]
+    let clientSeconds: Double
+    let writtenBytes: Double
     fileprivate let counts: [Counter: Double]
 
     subscript(counter: Counter) -> Double { counts[counter] ?? 0 }
@@ -31,18 +38,52 @@ struct Probe {
 
   /// `delay` is added to each sync, in microseconds.
   func run(_ load: StoreLoad, delay: UInt64 = 0) throws -> Costs {
-    var before = 0.0
+    var before = try Usage(of: network)
     let tally = try network.run(load) {
       let counts = Counter.allCases.map { $0 == .delay ? delay : 0 }
       try FileHandle(forWritingTo: file).write(contentsOf: counts.withUnsafeBytes { Data($0) })
-      before = network.processorTime
+      before = try Usage(of: network)
     }
     let operations = Double(tally.latencies.count * load.bundle)
     let counts = try Data(contentsOf: file).withUnsafeBytes {
       $0.bindMemory(to: UInt64.self).map { Double($0) / operations }
     }
+    let after = try Usage(of: network)
     return Costs(
-      tally: tally, seconds: (network.processorTime - before) / operations,
+      tally: tally, seconds: (after.seconds - before.seconds) / operations,
+      threadSeconds: after.threadSeconds.merging(before.threadSeconds, uniquingKeysWith: -)
+        .mapValues { $0 / operations },
+      clientSeconds: (after.clientSeconds - before.clientSeconds) / operations,
+      writtenBytes: (after.writtenBytes - before.writtenBytes) / operations,
       counts: Dictionary(uniqueKeysWithValues: zip(Counter.allCases, counts)))
+  }
+}
+
+/// What the kernel has counted for all nodes so far, and for this process.
+private struct Usage {
+  let seconds: Double
+  let clientSeconds = Double(clock()) / Double(CLOCKS_PER_SEC)
+  var threadSeconds: [String: Double] = [:]
+  var writtenBytes = 0.0
+
+  init(of network: ProcessCluster) throws {
+    seconds = network.processorTime
+    for process in network.processes.values {
+      let folder = "/proc/\(process.id)"
+      writtenBytes +=
+        Self.words(in: "\(folder)/io").drop { $0 != "wchar:" }.compactMap(Double.init).first ?? 0
+      for thread in try FileManager.default.contentsOfDirectory(atPath: "\(folder)/task") {
+        let name = Self.words(in: "\(folder)/task/\(thread)/comm").joined()
+        let nanoseconds = Self.words(in: "\(folder)/task/\(thread)/schedstat").first.flatMap(
+          Double.init)
+        threadSeconds[name, default: 0] += (nanoseconds ?? 0) / 1e9
+      }
+    }
+  }
+
+  /// Empty if the thread has ended meanwhile.
+  private static func words(in path: String) -> [String] {
+    let text = (try? String(contentsOfFile: path, encoding: .utf8)) ?? ""
+    return text.split(whereSeparator: \.isWhitespace).map(String.init)
   }
 }

@@ -101,7 +101,8 @@ extension StoreLoad {
       return try require(value?.count == 128, "a value is missing")
     }
     let puts = (0..<bundle).map { _ in
-      KeyValueStore.Command.put(key: key(&draw), value: Self.value(&draw))
+      (readsFirst ? KeyValueStore.Command.swap : KeyValueStore.Command.put)(
+        key(&draw), Self.value(&draw))
     }
     try await client.submit(atomically: puts)
   }

@@ -90,6 +90,11 @@ enum Example {
       .proved(vote(.proved, for: digest, by: 1)),
       .fetchViewChanges(
         network.seal(.fetchViewChanges, ViewChangeQuery(wanted: named), view: 2, by: 1)),
+      .compactPrePrepare(
+        network.seal(
+          .prePrepare, CompactBlock(blocks[0], including: blocks[0].requests), sequence: 1, by: 0)),
+      .fetchRequests(
+        network.seal(.fetchRequests, MissingRequests(indices: [0]), sequence: 1, by: 1)),
       .block(network.seal(.block, blocks[0], sequence: 1, by: 2)),
       .decision(network.seal(.decision, decision, sequence: 1, by: 2)),
       .fetchState(

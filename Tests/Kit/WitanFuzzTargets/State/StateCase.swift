@@ -74,8 +74,29 @@ struct StateCase: DrawnCase {
       try checkProof(of: question, in: state, model, others: earlier.pages + latest.pages)
     }
     try checkTransfer(of: latest, model, to: earlier)
+    try checkRuns(model, beside: earlier)
     let height = latest.pages.last?.bytes.first ?? 0
     trace.record(UInt64(latest.pages.count.leadingZeroBitCount) << 8 | UInt64(height))
+  }
+
+  /// The same for the state that a host makes of one checkpoint for each edit. Its root depends on them.
+  private func checkRuns(_ model: StateModel, beside own: PageTree) throws {
+    var state = StateMap()
+    for (edits, _) in batches {
+      var trial = state
+      guard (try? trial.apply(edits.flatMap(\.changes))) != nil else { continue }
+      for edit in edits {
+        try state.apply(edit.changes)
+        state = try state.hashed(runThreshold: 0)
+      }
+    }
+    var pages: [Page] = []
+    let root = try state.save { pages.append($0) }
+    for question in questions {
+      if case .root = question { continue }
+      try checkProof(of: question, in: state, model, others: pages)
+    }
+    try checkTransfer(of: PageTree(root: root, pages: pages), model, to: own)
   }
 
   // MARK: Forgeries

@@ -222,7 +222,8 @@ struct CheckedRun<App: ReplicatedApplication> {
     defer { witan_freeze_clocks(0) }
     state.deployment.state.beginTransaction()
     try body(&state)
-    return state.deployment.state.endTransaction(keeping: true)
+    defer { state.deployment.state.endTransaction(keeping: true) }
+    return state.deployment.state.transactionChanges
   }
 
   /// Executes a block again as another replica would, which has restarted and has another clock.

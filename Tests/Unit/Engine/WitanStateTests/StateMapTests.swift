@@ -70,6 +70,38 @@ struct StateMapTests {
     }
   }
 
+  @Test func `nested transactions keep or undo exactly their own changes`() {
+    property(cases: 60) { draw in
+      var map = StateMap()
+      var model: [Bytes: Bytes] = [:]
+      var open: [[Bytes: Bytes]] = []
+      for _ in 0..<draw.integer(in: 1...20) {
+        if draw.chance(0.5) {
+          map.beginTransaction()
+          open.append(model)
+        } else if let before = open.popLast() {
+          let shown = map.transactionChanges.reduce(into: before) { $0[$1.key] = $1.value }
+          try expect(shown == model)
+          let keeps = draw.chance(0.3)
+          map.endTransaction(keeping: keeps)
+          if !keeps { model = before }
+        }
+        // Enough keys for an index of three levels, or enough writes to one for the log to be compacted.
+        let (first, step) = (draw.integer(in: 0...3_000), draw.integer(in: 0...3))
+        let many = (0..<(draw.pick([0, 0, 50, 1_500]) ?? 0)).map {
+          StateMap.Change(StateMap.key(first + step * $0), StateMap.key($0))
+        }
+        for change in many + draw.changes(upTo: 6) {
+          try map.set(change.key, to: change.value)
+          model[change.key] = change.value
+        }
+      }
+      let all = try map.entries().all()
+      try expect(all.count == model.count && all.allSatisfy { model[$0.key] == $0.value })
+      try expect(map.entries(descending: true).all() == all.reversed())
+    }
+  }
+
   @Test func `a transaction that throws changes nothing`() throws {
     var map = try StateMap([[1]: [1]])
     let long = Bytes(repeating: 0, count: StateMap.keyLimit + 1)

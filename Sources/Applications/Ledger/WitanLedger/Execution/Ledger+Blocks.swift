@@ -29,7 +29,8 @@ extension Ledger {
     var deployment = Deployment(application, state: after)
     let output = deployment.execute(block)
     after = deployment.state
-    let changes = leavesTransitions ? after.endTransaction(keeping: true) : nil
+    let changes = leavesTransitions ? after.transactionChanges : nil
+    if leavesTransitions { after.endTransaction(keeping: true) }
     do { try after.commit() } catch { throw .unreadable }
     if let changes {
       transition = try? StateTransition(

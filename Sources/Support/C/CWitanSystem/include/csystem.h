@@ -141,6 +141,7 @@ long witan_format_date(uint64_t seconds, void *_Nullable text);
 long witan_processors(void);
 /// Returns an error code.
 int witan_thread_start(uintptr_t *thread, long stack_bytes, void *_Nullable (*_Nonnull body)(void *), void *context);
+void witan_thread_name(const char *name);
 uintptr_t witan_thread_self(void);
 void witan_thread_join(uintptr_t thread);
 void witan_thread_detach(uintptr_t thread);

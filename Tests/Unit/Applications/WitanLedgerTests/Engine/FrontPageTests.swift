@@ -98,7 +98,7 @@ struct FrontPageTests {
     _ = try receipts(for: first)
     #expect(try Ledger(host.application)?.account(of: bob).balance == .tokens(11))
     let forged = Request(
-      number: 3, expiry: 100, operations: first.operations, signer: authority.signer(9),
+      number: 3, expiry: 100, operations: Array(first.operations), signer: authority.signer(9),
       chain: SHA256.hash([1]))
     #expect(throws: Rejection.self) { try host.verifier.verify(forged) }
     #expect(host.stableCheckpoint?.summary.applicationRoot == host.application.root)

@@ -95,8 +95,8 @@ struct DeploymentTests {
           if !queue.cancel(id) { unsent.insert(id) }
         }
         request = request ?? queue.nextRequest(byteLimit: 1 << 16, at: .seconds(1))
-        let reply = request.map { notes.run($0) }
-        try expect(reply?.count ?? 0 <= Bounds.replyBytes)
+        guard let reply = request.map({ notes.run($0) }) else { continue }
+        try expect(reply.count <= Bounds.replyBytes)
         for (id, results) in queue.finish(reply: reply, at: 0) {
           let command = commands[Int(id)]
           let expected =

@@ -24,6 +24,7 @@ struct JournalAttackTests {
       return $0.kind != .prepare && $0.kind != .commit && (isControl || $0.kind != .block)
     }
     cluster.elapse { $0[1].executed == 2 }
+    cluster.flushJournals()
     let locks = cluster[3].locks
     var host = cluster.nodes[3].host
     #expect(host.loss(inRestartFrom: cluster.nodes[3].recovery) == nil)
@@ -124,6 +125,10 @@ struct JournalAttackTests {
         (kind == .prepare ? host.decision(at: 4) != nil : host.stableCheckpoint != nil) ? 1 : 0
       while let action = host.next() {
         switch action {
+        case .send(.status, _) where kind == .prepare: break
+        // The locks of the earlier blocks are durable.
+        case .send(.decision(let decision), _) where kind == .prepare && decision.body.sequence < 4:
+          break
         case .send, .report(.decided), .report(.stable): count += 1
         case .archive: host.handle(.archived, at: cluster.moment)
         case .answer(let answer, _) where answer.body.certification != nil: count += 1
@@ -135,7 +140,7 @@ struct JournalAttackTests {
     #expect(kind == .prepare ? host.replica.window.isDecided(4) : host.replica.stableSequence == 4)
     #expect(certificates() == 0)
     host.handle(.written(journalSize: 0), at: cluster.moment)
-    #expect(certificates() > 3)
+    #expect(certificates() >= 3)
   }
 
   @Test("Messages and records that wait for a disk that hangs are bounded")

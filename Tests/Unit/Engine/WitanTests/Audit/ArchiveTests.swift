@@ -33,6 +33,7 @@ struct ArchiveTests {
     for faulty in [1, 3] { cluster.send(cluster.commit(second, by: faulty, view: 2), to: 2) }
     #expect(cluster.decided(by: 0).map(\.digest) == [first.digest])
     #expect(cluster.decided(by: 2).map(\.digest) == [second.digest])
+    cluster.flushJournals()
     return cluster
   }
 

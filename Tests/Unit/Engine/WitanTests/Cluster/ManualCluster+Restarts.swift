@@ -11,6 +11,14 @@ extension ManualCluster {
     nodes[index].job = nil
   }
 
+  /// Has all replicas write their latest decisions.
+  mutating func flushJournals() {
+    for index in correct where nodes[index].isUp {
+      nodes[index].host.flushJournal()
+      perform(at: index)
+    }
+  }
+
   /// Starts a replica from its disk, or from a trusted checkpoint.
   mutating func restart(
     _ index: Int, from checkpoint: TrustedCheckpoint? = nil, hasLostVotes: Bool = false

@@ -46,7 +46,7 @@ struct GoldenTests {
     let messages = GoldenVector.all.filter { $0.name.hasPrefix("message-") }
     let tags = Set(messages.map { $0.bytes[1] })
     let kinds = StatementKind.allCases.filter { $0 != .reply && $0 != .answer }
-    #expect(tags == Set(kinds.map(\.rawValue) + [Message.requestTag]))
+    #expect(tags == Set(kinds.map(\.rawValue) + [Message.requestTag, Message.compactTag]))
     let records = GoldenVector.all.filter { $0.name.hasPrefix("record-") }
     #expect(Set(records.map { $0.bytes[1] }) == Set(2...10).union([12]))
   }

@@ -49,6 +49,7 @@ struct ReadFaults {
     try cluster.execute(1...4)
     let saved = cluster.nodes[3].records
     try cluster.execute(5...25)
+    cluster.flushJournals()
     let stable = try #require(cluster[3].stableCheckpoint)
     // After slow saves, a journal has an old state, and only the records near its stable checkpoint.
     let recent = cluster.nodes[3].records.filter { $0.sequence ?? 0 > stable.sequence }
@@ -167,6 +168,7 @@ struct ReadFaults {
       #expect(try cluster.ask(query, at: index)?.body.outcome == .refused(.notServing))
     }
     cluster.answerWithheld()
+    cluster.run()
     #expect(try cluster.ask(query, at: 0)?.body.outcome == .found([6]))
   }
 }

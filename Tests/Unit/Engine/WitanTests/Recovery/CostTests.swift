@@ -36,12 +36,12 @@ struct CostTests {
     }
   }
 
-  @Test func `a block takes two syncs, and only a quorum of votes is checked`() throws {
+  @Test func `a block takes one sync, and only a quorum of votes is checked`() throws {
     let steps = try steps([
       (.prePrepare, 0, false), (.prepare, 1, false), (.prepare, 2, false), (.commit, 0, false),
       (.commit, 1, false), (.commit, 2, false),
     ])
-    #expect(steps == ["check prepare", "check sync commit", "", "check", "check sync reply", ""])
+    #expect(steps == ["check prepare", "check sync commit", "", "check", "check reply", ""])
   }
 
   @Test func `refusals that arise together share a signature`() throws {

@@ -153,6 +153,9 @@ extension Draw {
     switch kind {
     case nil: .request(request())
     case .prePrepare: .prePrepare(sealed(.prePrepare, block()))
+    case .fetchRequests:
+      .fetchRequests(
+        sealed(.fetchRequests, MissingRequests(indices: several(0...3) { $0.integer(in: 0...9) })))
     case .prepare: .prepare(statement(.prepare))
     case .commit: .commit(statement(.commit))
     case .checkpoint: .checkpoint(statement(.checkpoint))

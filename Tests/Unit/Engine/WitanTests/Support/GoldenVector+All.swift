@@ -101,6 +101,13 @@ extension GoldenVector {
           "message-pre-prepare", "The leader's proposal of a block",
           .prePrepare(network.proposal(blocks[0]))),
         message(
+          "message-compact-pre-prepare", "The same with the digests of its requests",
+          .compactPrePrepare(
+            network.seal(.prePrepare, CompactBlock(blocks[0], including: []), at: 1, by: 0))),
+        message(
+          "message-fetch-requests", "Asks the leader for requests of its proposal",
+          .fetchRequests(network.seal(.fetchRequests, MissingRequests(indices: [0]), at: 1, by: 2))),
+        message(
           "message-block", "A block that was asked for",
           .block(network.seal(.block, blocks[0], view: 1, at: 1, by: 2))),
         message(

@@ -69,7 +69,8 @@ struct Notation {
     switch message {
     case .prePrepare(let proposal):
       return "\(kind) v\(statement.view) n\(statement.sequence) \(self.proposal(proposal.body))"
-    case .prepare, .commit, .checkpoint: return self.statement(statement)
+    case .compactPrePrepare, .fetchRequests, .prepare, .commit, .checkpoint:
+      return self.statement(statement)
     case .viewChange(let change): return "\(kind) v\(statement.view) \(viewChange(change))"
     case .newView(let newView): return "\(kind) v\(statement.view) \(self.newView(newView))"
     case .status(let status): return "\(kind) v\(statement.view) \(self.status(status))"

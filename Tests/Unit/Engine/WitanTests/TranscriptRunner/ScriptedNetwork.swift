@@ -146,6 +146,7 @@ struct ScriptedNetwork {
     switch action {
     case .write(let records): for record in records { names.add(record) }
     case .send(let message, _): names.add(message)
+    case .report(.decided(let certificate, _)): names.add(certificate)
     case .ask(.validate(let block)): names.add(block)
     default: break
     }

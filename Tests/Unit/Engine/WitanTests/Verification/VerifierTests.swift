@@ -108,7 +108,7 @@ struct VerifierTests {
     #expect(throws: Rejection.malformed(.unknownVersion(2))) {
       try verifier.verify(frame: [2, 3])
     }
-    for tag in [0, 14, 15, 19, 31, 33, 255] as [UInt8] {
+    for tag in [0, 14, 15, 20, 31, 33, 255] as [UInt8] {
       #expect(throws: Rejection.malformed(.unknownTag(tag, of: "message"))) {
         try verifier.verify(frame: [1, tag])
       }
@@ -156,7 +156,7 @@ struct VerifierTests {
     #expect(rejection([]) == nil)
     let right = network.request()
     let forged = Request(
-      client: right.client, number: 2, expiry: right.expiry, operations: right.operations,
+      client: right.client, number: 2, expiry: right.expiry, operations: Array(right.operations),
       signature: right.signature)
     #expect(rejection([right, forged]) == .badClientSignature)
     #expect(rejection([right, right]) == .improper("a block with one request twice"))
@@ -199,7 +199,7 @@ struct VerifierTests {
       rejection(
         of: Request(
           client: client ?? right.client, number: number ?? right.number,
-          expiry: expiry ?? right.expiry, operations: operations ?? right.operations,
+          expiry: expiry ?? right.expiry, operations: operations ?? Array(right.operations),
           signature: signature ?? right.signature))
     }
     #expect(changed() == nil)

@@ -344,7 +344,9 @@ struct NodeTests {
     _ = try folder.replaceJournal(with: [owner])
     #expect(try File("\(path).distrusted-1", O_RDONLY).contents() == older)
     let header = Array("witan records 2\n".utf8) + [UInt8](repeating: 0, count: 480)
-    let checksum = SHA256.hash([UInt8](repeating: 0, count: 40) + header).bytes.prefix(16)
+    var checksum: [UInt8] = []
+    let key = SHA256.hash([UInt8](repeating: 0, count: 40))
+    header.withUnsafeBytes { Poly1305.appendTag(of: $0, key: key, to: &checksum) }
     #expect(throws: Diagnostic.self) { try reopen(with: header + checksum) }
     chmod(folder.path, 0o777)
     #expect(throws: Diagnostic.self) { try reopen(with: older) }
@@ -404,64 +406,4 @@ struct NodeTests {
       }
     }
   }
-}
-
-/// A disk whose next write can fail or hang.
-private final class FaultyStorage: NodeStorage {
-  let hangs = Atomic(false)
-  let isFullForPages = Atomic(false)
-  let fault = Mutex<(any Error)?>(nil)
-  private let disk: DataFolder
-
-  init(_ disk: DataFolder) { self.disk = disk }
-
-  private func check() throws {
-    while hangs.load(ordering: .relaxed) { usleep(10_000) }
-    if let fault = fault.withLock({ $0 }) { throw fault }
-  }
-
-  func open() throws -> [[UInt8]]? { try disk.open() }
-
-  func close() { disk.close() }
-
-  func append(_ records: [[UInt8]]) throws -> Int {
-    try check()
-    return try disk.append(records)
-  }
-
-  func replaceJournal(with records: some Sequence<[UInt8]> & Sendable) throws -> Int {
-    try check()
-    return try disk.replaceJournal(with: records)
-  }
-
-  func archive(_ records: [[UInt8]], until end: Timestamp) throws {
-    try disk.archive(records, until: end)
-  }
-
-  func page(_ digest: Digest) -> Page? { disk.page(digest) }
-
-  func write(_ pages: [Page], deleting deleted: [Digest]) throws {
-    if isFullForPages.load(ordering: .relaxed) { throw DiskFull("the disk is full") }
-    try disk.write(pages, deleting: deleted)
-  }
-
-  func digests(after digest: Digest, limit: Int) -> [Digest] {
-    disk.digests(after: digest, limit: limit)
-  }
-}
-
-/// Changes what a node receives or sends.
-private struct Tampering: Transport {
-  let inner: any Transport
-  var received: @Sendable (TransportEvent) -> TransportEvent = { $0 }
-  var sent: @Sendable (OutgoingFrame) -> [OutgoingFrame] = { [$0] }
-
-  func start(_ deliver: @escaping @Sendable ([TransportEvent]) -> Void) throws -> Address {
-    try inner.start { deliver($0.map(received)) }
-  }
-
-  func send(_ frames: [OutgoingFrame]) { inner.send(frames.flatMap(sent)) }
-  func admit(_ members: [Member]) { inner.admit(members) }
-  func dismissFormerMembers() { inner.dismissFormerMembers() }
-  func stop() { inner.stop() }
 }

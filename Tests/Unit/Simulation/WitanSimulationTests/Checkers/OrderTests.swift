@@ -145,7 +145,7 @@ struct OrderTests {
     let request = try #require(recording.block(at: 6)?.requests.first)
     let forged = Request(
       client: request.client, number: request.number, expiry: request.expiry,
-      operations: request.operations, signature: Signature())
+      operations: Array(request.operations), signature: Signature())
     let found = try findings(at: 6, having: [forged], running: [forged])
     #expect(found.first?.kind == .invalid)
   }

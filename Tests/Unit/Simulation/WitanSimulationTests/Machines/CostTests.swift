@@ -31,8 +31,8 @@ struct CostTests {
 
   /// The first block takes six message delays. Replicas sign the proposal, the prepares and the
   /// commits. They verify these, the request, and the one by which the client learns the sequence
-  /// number. They sync before each of the three, and before they execute.
-  @Test(arguments: [("sign:1ms", 3), ("verify:1ms", 5), ("sync:1ms", 4)])
+  /// number. They sync before each of the three, because the block is the first of its view.
+  @Test(arguments: [("sign:1ms", 3), ("verify:1ms", 5), ("sync:1ms", 3)])
   func `work on the path of a block delays it`(price: String, milliseconds: UInt64) throws {
     let scenario = try Scenario(parsing: "delivery direct\n\(Self.prices(price))")
     var writes = Run.Load()

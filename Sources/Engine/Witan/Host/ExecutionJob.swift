@@ -1,0 +1,78 @@
+/// The execution of a block on a copy of the application. It can run on another thread, so that no vote waits for a
+/// command, or for the pages that it reads.
+///
+/// ```
+/// let job = host.begin(execution)      // instead of `respond(to:)`
+/// let done = job.run()                 // on any thread
+/// let response = host.finish(done)
+/// ```
+public struct ExecutionJob: Sendable {
+  /// The application after the block.
+  public struct Done: Sendable {
+    fileprivate let job: ExecutionJob
+    fileprivate let result: ExecutionResult
+    fileprivate let deadline: Timestamp?
+
+    public var execution: Execution { job.execution }
+  }
+
+  fileprivate let execution: Execution
+  fileprivate var application: Deployment
+  fileprivate let generation: UInt64
+
+  /// With a monotonic `clock`, clients are charged for the measured time, and otherwise for an estimate.
+  public consuming func run(clock: () -> Duration = { .zero }) -> Done {
+    let began = clock()
+    var result = application.result(of: execution)
+    result.time = Micros(clock() - began)
+    let deadline = application.deadline
+    return Done(job: self, result: result, deadline: deadline)
+  }
+}
+
+extension Host {
+  /// The job for a delegated `.execute` question. Nil if the state was replaced after the question was asked.
+  public mutating func begin(_ execution: Execution) -> ExecutionJob? {
+    guard execution.sequence == hosted.executed.next else { return nil }
+    var application = hosted.latest
+    // Failed reads of other threads must not count against the job.
+    application.state.reader = PageReader(application.state.reader.source, isHosted: true)
+    engine.queries.retained.append(application.state.savedRoot)
+    return ExecutionJob(
+      execution: execution, application: application, generation: hosted.generation)
+  }
+
+  /// Takes over the changes of a job, and returns the response to report at once. Nil if the state was replaced meanwhile.
+  public mutating func finish(_ done: ExecutionJob.Done) -> Response? {
+    let job = done.job
+    release(job.application.state.savedRoot, isDamaged: false)
+    guard job.generation == hosted.generation, job.execution.sequence == hosted.executed.next else {
+      return nil
+    }
+    guard job.application.state.reader.failures == 0 else {
+      return .damaged(.execute(job.execution))
+    }
+    // A checkpoint may have been saved meanwhile, so only the changes since the latest one are taken.
+    var state = hosted.latest.state
+    state.adoptChanges(of: job.application.state)
+    hosted.latest = job.application
+    hosted.latest.state = state
+    hosted.executed = job.execution.sequence
+    hosted.deadline = done.deadline
+    return .executed(done.result)
+  }
+}
+
+extension Deployment {
+  mutating func result(of execution: Execution) -> ExecutionResult {
+    let before = state.checksum
+    let output = execute(execution.input)
+    var result = ExecutionResult(sequence: execution.sequence, results: output.replies)
+    result.costs = output.costs
+    result.changedBytes = output.changedBytes
+    result.checksum = output.replies.reduce(0) { StateMap.mix($1, into: $0) }
+    result.checksum &+= state.checksum &- before
+    result.failure = output.migrationError.map { "\($0)" }
+    return result
+  }
+}

@@ -1,0 +1,42 @@
+/// The Bloom filter of a leaf's keys. In a run it follows the link to the leaf, so that a read skips most runs
+/// without reading any of their leaves.
+struct KeyFilter {
+  static let byteLimit = 128
+
+  private static let bitsPerKey = 10
+  private static let probes = 4
+
+  /// Each probe uses sixteen of these bits.
+  private let hash: UInt64
+
+  init(for key: UnsafeRawBufferPointer) {
+    let sum = key.mixed(into: 0)
+    let spread = (sum ^ sum &>> 32) &* 0xD6E8_FEB8_6659_FD93
+    hash = spread ^ spread &>> 32
+  }
+
+  static func bytes(of leaf: Page) -> [UInt8] {
+    var filter = [UInt8](repeating: 0, count: min(byteLimit, leaf.count * bitsPerKey / 8 + 1))
+    leaf.forEachEntry { _, key, _, _ in
+      let own = KeyFilter(for: key)
+      for probe in 0..<probes {
+        let bit = own.bit(probe, inBytes: filter.count)
+        filter[bit / 8] |= 1 << UInt8(bit % 8)
+      }
+    }
+    return filter
+  }
+
+  /// False only if the leaf lacks the key. An empty filter excludes nothing.
+  func passes(_ filter: UnsafeRawBufferPointer) -> Bool {
+    filter.isEmpty
+      || (0..<Self.probes).allSatisfy { probe in
+        let bit = bit(probe, inBytes: filter.count)
+        return filter[bit / 8] & 1 << UInt8(bit % 8) != 0
+      }
+  }
+
+  private func bit(_ probe: Int, inBytes count: Int) -> Int {
+    (Int(hash >> (16 * probe) & 0xFFFF) * 8 * count) >> 16
+  }
+}
