@@ -34,7 +34,7 @@ extension Engine {
     if case .machine = owner {
       accounts.charge(check: checked.time, on: checks.threads, to: owner, at: now.uptime)
     } else if checked.isRequest {
-      accounts.charge(request: checked.time, to: owner, at: now.uptime)
+      accounts.charge(request: checked.time * WorkAccounts.frameFactor, to: owner, at: now.uptime)
     }
     switch (checked.result, checked.source) {
     case (.message(let message), _):

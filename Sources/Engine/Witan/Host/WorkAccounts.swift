@@ -85,6 +85,9 @@ struct WorkAccounts: Sendable {
   private static let longestRest = Micros.seconds(2)
   /// A wait beyond this multiple of the work isn't charged: the whole node may have been paused.
   private static let greatestSlowdown: UInt64 = 64
+  /// A check or an answer counts several times towards a rest. Other threads receive the frame, queue it,
+  /// and hash, sign and send what follows from it, without measuring that for each sender.
+  static let frameFactor: UInt64 = 3
   /// The time after its last call for which a machine is active.
   private static let activity = Micros.seconds(1)
   /// The part of that time in which heavier machines earn rests. A few calls a second must not halve their service.
@@ -167,7 +170,8 @@ struct WorkAccounts: Sendable {
     let work = max(Self.leastQueryWork + Micros(UInt64(cost / 32)), time)
     let service = self[owner].endService(since: self[owner].answeredSince, at: now)
     record(work, of: owner, at: now)
-    delayRequests(of: owner, for: max(work, min(service, work * Self.greatestSlowdown)), at: now)
+    let served = max(work, min(service, work * Self.greatestSlowdown))
+    delayRequests(of: owner, for: served * Self.frameFactor, at: now)
     self[owner].queryWork = max(work, self[owner].queryWork * 7 / 8)
   }
 
@@ -177,9 +181,8 @@ struct WorkAccounts: Sendable {
   ) {
     let service = self[owner].endService(since: self[owner].checkedSince, at: now)
     record(work, of: owner, at: now)
-    delayRequests(
-      of: owner, for: max(work / UInt64(threads), min(service, work * Self.greatestSlowdown)),
-      at: now)
+    let served = max(work / UInt64(threads), min(service, work * Self.greatestSlowdown))
+    delayRequests(of: owner, for: served * Self.frameFactor, at: now)
   }
 
   /// Charges for other work on a request.
