@@ -72,10 +72,11 @@ struct Comparison {
       }
       var line = [row.title] + medians.map { row.percentile == nil ? $0.asCount : $0.asTime }
       line += [ratios[1], ratios[0], ratios[2]].map(\.asRatio)
-      cells.append(line + [section.judge(ratios[1], row.goal)])
+      cells.append(line)
+      section.check(row.title, ratios[1], isIn: row.goal)
       EntryPoint.warn(line.joined(separator: "  "))
     }
-    section.add(table: cells, "load", "Witan", "etcd", "Witan ÷ etcd", "best", "worst", "goal")
+    section.add(table: cells, "load", "Witan", "etcd", "Witan ÷ etcd", "best", "worst")
     if let chart { section.add(chart, as: "latency-by-load") }
     return section
   }

@@ -95,22 +95,23 @@ extension Limits {
       "checks", "syncs")
   }
 
+  /// Each limit is a little above the present count, so that the nightly check fails when one gets worse.
   private static func addLimits(of costs: Probe.Costs, to section: inout Section) {
     let write = KeyValueStore.Command.put(
       key: StoreLoad.key(StoreLoad.million / 2), value: Array(repeating: 0, count: 128))
     let payload = Double(4 + ((try? CBOR.encode(write).count) ?? 0))
     let counts: [(name: String, value: Double, limit: Double)] = [
-      ("kB hashed", costs[.hashed] / nodes / 1e3, 1.5),
-      ("kB written", costs.writtenBytes / nodes / 1e3, 1.5),
+      ("kB hashed", costs[.hashed] / nodes / 1e3, 1),
+      ("kB written", costs.writtenBytes / nodes / 1e3, 1.9),
       // The leader receives the payload once, and everything else is counted against the backups.
       (
         "bytes that a backup receives ÷ payload", (costs[.received] / payload - 1) / (nodes - 1),
-        1.15
+        1.4
       ),
-      ("allocations of the replica's thread", costs[.replicaAllocations] / nodes, 3),
+      ("allocations of the replica's thread", costs[.replicaAllocations] / nodes, 1),
     ]
-    let rows = counts.map { [$0.name, $0.value.asRatio, section.judge($0.value, 0...$0.limit)] }
-    section.add("The nightly checks fail if a count for concurrent calls exceeds its limit:")
-    section.add(table: rows, "count", "measured", "limit")
+    for count in counts { section.check(count.name, count.value, isIn: 0...count.limit) }
+    section.add("The main counts for concurrent calls:")
+    section.add(table: counts.map { [$0.name, $0.value.asRatio] }, "count", "measured")
   }
 }

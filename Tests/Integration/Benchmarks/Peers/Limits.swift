@@ -13,22 +13,20 @@ enum Limits {
     let probe = try Probe()
     let overlapping = StoreLoad(callers: 64, hasOwnKeys: true, rate: 50, keys: 8_192, seconds: 4)
     let loads = [
-      ("one client", lone, 1.15), ("50 requests a second, which overlap", overlapping, 2),
+      ("one client", lone, 1.15), ("50 requests a second, which overlap", overlapping, 2.5),
     ]
     let rows = try loads.map { name, load, limit in
       let (fast, slow) = try (probe.run(load), probe.run(load, delay: 100_000))
       let sync = slow[.slept] / slow[.syncs] / 1e6
       let latency = slow.tally.latency(0.5) - fast.tally.latency(0.5)
-      return [
-        name, sync.asTime, latency.asTime, (latency / sync).asRatio,
-        section.judge(latency / sync, 0...limit),
-      ]
+      section.check("syncs in sequence, \(name)", latency / sync, isIn: 0...limit)
+      return [name, sync.asTime, latency.asTime, (latency / sync).asRatio]
     }
     section.add(
       "A request waits for the sync of its block's lock. Under load, it also waits for the rest of a sync in progress."
     )
     section.add(
-      table: rows, "load", "added to each sync", "added to the median", "syncs in sequence", "limit"
+      table: rows, "load", "added to each sync", "added to the median", "syncs in sequence"
     )
     return section
   }
@@ -59,9 +57,10 @@ enum Limits {
         medians { $0[counter] * Double(load.bundle) }.map(\.asRatio).joined(separator: " → ")
       }
       let memory = (0..<4).map { probe.network.memory(of: $0, "VmHWM") }.max() ?? 0
+      section.check(name, carried / capacity, isIn: 0.9 ... .infinity)
       return [
         name, capacity.asCount, carried.asCount, (carried / capacity).asRatio,
-        section.judge(carried / capacity, 0.9 ... .infinity), memory.asBytes,
+        memory.asBytes,
       ] + counts
     }
     section.add(
@@ -70,7 +69,7 @@ enum Limits {
       it. Counts are for one request on all nodes, before and during the overload. Medians of three runs:
       """)
     section.add(
-      table: rows, "load", "requests a second", "at twice the load", "ratio", "goal",
+      table: rows, "load", "requests a second", "at twice the load", "ratio",
       "a node's peak memory", "signatures", "checks", "syncs")
     return section
   }

@@ -27,13 +27,14 @@ struct Section {
     add("![\(chart.title)](\(name).svg)")
   }
 
-  /// Records whether a ratio is within its goal, and returns that in words.
-  mutating func judge(_ ratio: Double, _ goal: ClosedRange<Double>) -> String {
-    isMet = isMet && goal.contains(ratio)
+  /// Records whether a figure is within its bounds, and warns if it isn't. The page shows only the figure.
+  mutating func check(_ name: String, _ figure: Double, isIn bounds: ClosedRange<Double>) {
+    guard !bounds.contains(figure) else { return }
+    isMet = false
     let bound =
-      goal.lowerBound > 0
-      ? "≥ \(goal.lowerBound.shortDescription)" : "≤ \(goal.upperBound.shortDescription)"
-    return "\(bound), \(goal.contains(ratio) ? "met" : "**missed**")"
+      bounds.lowerBound > 0
+      ? "least \(bounds.lowerBound.shortDescription)" : "most \(bounds.upperBound.shortDescription)"
+    EntryPoint.warn("\(name): \(figure.asRatio), but should be at \(bound)")
   }
 
   var markdown: String {
