@@ -4,7 +4,7 @@ import PackageDescription
 let package = Package(
   name: "Witan",
   platforms: [.macOS(.v15)],
-  // Sources/Documentation/Start/Modules.md says which product is for whom.
+  // Sources/Documentation/Build/Embedding.md says which product is for whom.
   products: [
     .library(name: "Witan", targets: ["Witan"]),
     .library(name: "WitanClient", targets: ["WitanClient"]),

@@ -26,6 +26,10 @@ struct Notebook: ReplicatedApplication {
   }
 }
 
+struct HardwareModule {
+  func sign(_ message: [UInt8]) throws -> [UInt8] { [] }
+}
+
 struct Database {
   func save(_ event: Bank.Event?, _ time: Timestamp, cursor: EventCursor) throws {}
 }

@@ -13,28 +13,29 @@ from pathlib import Path
 top = Path(__file__).resolve().parents[3]
 # These build or install something, and have checks of their own in .ci/run and .ci/nightly.
 ELSEWHERE = r"^((\w+=\w+ )*\.ci/|Fuzz/run|.*swift test|.*witan new|pip install|witan_ray\.py).*"
-# .ci/checks/runbook causes the incidents for its page, and .ci/checks/external builds the examples' programs first.
-OWN_CHECK = ["Programs", "Runbook", "Tutorial"]
+# .ci/checks/nodes/runbook.py causes the incidents for its page, and .ci/checks/external builds the examples' programs first.
+OWN_CHECK = ["Applications", "Runbook", "Tutorial"]
 
 OF_EXAMPLE = {"^swift build.*": "", "^(.*)# refused": r"if \1; then false; fi", r"^\w+ cluster .*": r"\g<0> & sleep 3"}
 
 # Each page's preparation, and replacements for its placeholders and long runs.
 PAGES = {
-    "Dashboard": ("echo 'blocks 2' >fork.scenario; witan simulate --events run.sqlite", {r"  +#.*": "; stop"}),
-    "Economics": (f"ln -s '{top}/Tests' .", {}),
-    "Experiments": (f"for name in night absence; do cp '{top}'/Tests/Examples/Experiments/absence.json $name.json; done", {}),
-    "ManyMachines": ("mkdir parts", {r"(witan campaign --count) 100000(.*) #.*": r"for INDEX in {1..64}; do \1 64\2; done"}),
-    "Nodes": ("", {"KEY0,KEY1,KEY2,KEY3|KEY": "node.key", r"0\.0\.0\.0|c\.example": "127.0.0.1", "0=a.example.*|…": "0=127.0.0.1:7600",
-                   "(witan client .*) checkpoint data": r"\1 --peers 0=127.0.0.1:7600 submit colour blue; sleep 1; \g<0>"}),
-    "Programs": ("", OF_EXAMPLE),
+    "Applications": ("", OF_EXAMPLE),
+    "Claims": ("", {"^(.*)# exits with 1": r"if \1; then false; fi"}),
+    "Ledger": ("", {"witan node backup": r"sleep 2; \g<0>", "witan cluster --data bad": r"stop; \g<0>"}),
+    "Fuzzing": (f"ln -s '{top}/Tests' .; mkdir parts", {
+        "10m": "2s --shrink 10", r"(witan campaign --count) 100000(.*) #.*": r"for INDEX in {1..64}; do \1 64\2; done"}),
+    "Nodes": ("", {".* submit colour blue": r"\g<0>; sleep 1"}),
+    "Protocol": ("witan cluster --data net; witan client --cluster net submit colour blue", {}),
+    "QuickStart": (f"ln -s '{top}/Tests' .", {
+        "^swift build.*": "", "^witan cluster .*": r"\g<0> >table", "PROCESS": "$(awk '/^r0/ { print $4 }' table)", "kill %1": "stop",
+        ".*lost-fee.*": r"if \g<0>; then false; fi"}),
     "README": (f"ln -s '{top}/Tests' .", {}),
-    "Registry": ("witan cluster --data net --application ledger", {}),
-    "Strategies": (f"ln -s '{top}/Tests' .; echo 'replicas 4' >my-cluster.scenario", {"10m": "2s --shrink 10", "500": "3 --shrink 10"}),
+    "Simulator": ("", {"# exits with 3": "&& exit 1 || [ $? = 3 ]"}),
     "Tutorial": ("", OF_EXAMPLE),
-    "WitanLedgerNode": ("", {"witan ledger show net": r"sleep 1; \g<0>", "witan cluster --data bad": r"stop; \g<0>"}),
-    "WitanRollupNode": ("for key in R{0..3} V{0..3} OWNER; do witan keygen --out $key; done; cp V1 v1.key", {
-        r"10\.0\.0\.": "127.0.1.", "--http 8700": "--http 8900", ".*stress --cluster.*": "stop", "campaign rollup": r"\g<0> --count 5"}),
-    "WitanService": ("witan cluster --data net", {}),
+    "Rollup": ("for key in R{0..3} V{0..3} OWNER; do witan keygen --out $key; done; cp V1 v1.key", {
+        r"10\.0\.0\.": "127.0.1.", "--http 8700": "--http 8900", ".*stress --cluster.*": "", "witan rollup --validators": r"stop; \g<0>",
+        "campaign rollup": r"\g<0> --count 5"}),
 }
 
 # A command that serves is for another terminal. It must still run after it has had time to start.

@@ -21,9 +21,9 @@ GIVEN = {
     "receipt": "Receipt", "verifier": "Verifier", "archives": "[[Journal.Record]]", "now": "Timestamp", "instant": "Micros", "value": "[UInt8]",
     "low": "Term", "high": "Term", "draw": "Draw", "quorum": "(Int) -> Int", "messages": "[Int]",
     "scenario": "Scenario", "cluster": "Cluster", "run": "Run", "log": "EventLog", "events": "[WitanEvents.Event]",
-    "run@EventWriter": "RollupRun", "key@StateMap": "[UInt8]", "key@Ledger": "PublicKey",
+    "node@Gateway": "WitanNode.Node<Shop>", "run@EventWriter": "RollupRun", "key@StateMap": "[UInt8]", "key@Ledger": "PublicKey",
     "from@Dice": "UInt64", "to@Dice": "UInt64", "message@Dice": "UInt64",
-    "admin@Sandbox": "TestClient", "ada@Sandbox": "TestClient", "admin@WitanTesting": "TestClient", "ada@WitanTesting": "TestClient",
+    "admin@Sandbox": "TestClient", "ada@Sandbox": "TestClient", "admin@Attacks": "TestClient", "ada@Attacks": "TestClient",
 }
 MODULES = """Foundation WitanFuzzTargets Testing WitanEventFiles WitanEvents WitanLedger WitanLedgerNode WitanGossip WitanNodeProofs
     WitanProgram WitanProofs WitanRollupEvents WitanRollupSimulation WitanService WitanTesting""".split()

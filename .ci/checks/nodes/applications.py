@@ -41,7 +41,8 @@ class Cluster:
         return done.stderr if code else json.loads(done.stdout.splitlines()[-1])
 
     def call(self, name, method):
-        request = urllib.request.Request(self.processes[name]["http"], json.dumps({"method": method}).encode())
+        headers = {"Authorization": "Bearer " + (self.folder / "net/token").read_text().strip()}
+        request = urllib.request.Request(self.processes[name]["http"], json.dumps({"method": method}).encode(), headers)
         with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request) as answer:
             return json.load(answer)
 

@@ -231,7 +231,7 @@ def rate(network):
     for bits, count in (16, 60), (32, 30):
         allowed, decided = (1 / statistics.mean(times) for times in zip(*(turn(bits, count) for _ in range(3))))
         print(f"  claims of {1e3 * os.cpu_count() / len(NODES) / allowed:.0f} ms, five in a request")
-        # The smallest claims miss the goal on some machines: WitanNodeProofs.md has the profile.
+        # The smallest claims miss the goal on some machines, where the nodes' own work takes a fifth of the processors.
         goal(decided >= 0.8 * allowed, f"{decided:.1f} claims/s are {decided / allowed:.0%} of the solver's {allowed:.1f}; the goal is 80%",
              is_known=bits == 16 and decided >= 0.7 * allowed)
 

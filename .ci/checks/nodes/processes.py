@@ -75,7 +75,7 @@ class Server:
         return json.loads(self.request("POST", "/", json.dumps(call), **headers).text)
 
     def call(self, method, *parameters, token=None):
-        answer = self.answer(method, *parameters, token=token or self.token)
+        answer = self.answer(method, *parameters, token=token or self.token or Network.token)
         assert "error" not in answer, answer
         return answer["result"]
 

@@ -312,6 +312,21 @@ class Pages(unittest.TestCase):
         network = Network(self.addCleanup, "store")
         headline = self.open(network.nodes[1].url).locator(".headline")
         expect(headline).to_have_text("Tolerates 1 more failureAll 4 members vote.")
+        expect(self.page.locator(".timeline")).to_be_hidden()
+        self.inspect("without-token")
+        self.button("Enter the token").click()
+        self.page.get_by_role("dialog").get_by_label("Token").fill(network.token)
+        self.page.keyboard.press("Enter")
+        expect(self.page.locator(".timeline")).to_be_visible()
+        # The browser is busy for six seconds, which isn't the node's fault.
+        self.assertFalse(self.page.evaluate("""async () => {
+          let blames = false
+          const headline = document.querySelector('.headline')
+          new MutationObserver(() => blames ||= headline.textContent.includes('Unknown')).observe(headline, { childList: true })
+          for (const end = Date.now() + 6000; Date.now() < end;);
+          await new Promise(resolve => setTimeout(resolve, 2000))
+          return blames
+        }"""))
         network.client("submit", "colour", "red")
         network.nodes[0].stop()
         network.client("submit", "colour", "blue")
@@ -333,7 +348,7 @@ class Pages(unittest.TestCase):
 
     def test_watch_a_cluster_with_a_byzantine_member(self):
         network = Network(self.addCleanup, "ledger", name=HOSTILE, options={3: ["--adversary", "double-voter"]})
-        page = self.open(network.nodes[1].url)
+        page = self.open(f"{network.nodes[1].url}/?token={network.token}")
         expect(page.get_by_role("heading", level=1)).to_have_text(f"{HOSTILE}: r1")
         for claim in CLAIMS[:2]:
             network.prove(claim)

@@ -126,7 +126,7 @@ class Ledger(unittest.TestCase):
             if number == count // 10:
                 before = node.memory()
             sent = bytes(body())
-            connection.request("POST", "/", sent)
+            connection.request("POST", "/", sent, {"Authorization": f"Bearer {Network.token}"})
             response = connection.getresponse()
             answer = response.read()
             self.assertIn(response.status, [200, 204], sent)

@@ -93,9 +93,9 @@ struct BuiltInNetwork: NetworkOptions {
     return try network.genesis(from: draft)
   }
 
-  static func furtherPrograms(in cluster: ClusterFolder, httpBase: UInt16?) throws -> [ClusterFolder
-    .Program]
-  {
+  static func furtherPrograms(
+    in cluster: ClusterFolder, httpBase: UInt16?
+  ) throws -> [ClusterFolder.Program] {
     try cluster.validatorsAndProvers(httpBase: httpBase)
   }
 

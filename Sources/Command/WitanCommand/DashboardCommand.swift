@@ -26,7 +26,8 @@ struct DashboardCommand: Sendable {
     options: Self(),
     parameters: [
       .operand(\.file, .file, isRequired: false, "a scenario, or events in a .sqlite or .csv file"),
-      .option("rpc", \.node, .url, "a node to watch"),
+      .option(
+        "rpc", \.node, .url, "a node to watch; give its --token-file to see more than its health"),
     ] + ServiceOptions.parameters(default: "\(usualAddress)").map { $0.lifted(into: \.service) },
     examples: [
       Example("witan dashboard", "serves the pages at http://127.0.0.1:8700"),
@@ -70,11 +71,14 @@ struct DashboardCommand: Sendable {
         })
     }
     if let node {
-      // The token isn't passed on, so calls can only read.
-      offer.fallback = { call in
+      // A token that the dashboard has made up isn't the node's business.
+      let token = try service.tokenFile.map(ServiceOptions.token)
+      offer.fallback = { call, hasToken in
         guard ["node_", "ledger_", "rollup_"].contains(where: call.method.hasPrefix) else {
           return nil
         }
+        var node = node
+        node.token = hasToken ? token : nil
         return try node.call(call.method, call.parameters ?? [])
       }
     }

@@ -23,7 +23,7 @@ struct NewCommand: Sendable {
     examples: [
       Example("witan new ../depot", "writes the application Depot beside this folder"),
       Example(
-        "witan new tool-shed --witan ~/witan", "writes ToolShed, which depends on that clone"),
+        "witan new tool-shed --witan .", "writes ToolShed, which depends on that clone"),
     ]
   ) { options, output in
     let path = options.path ?? ""

@@ -233,10 +233,9 @@ struct PackageTemplate {
 
     ## Go on
 
-    * [Applications](<\(clone)/Sources/Documentation/Build/Applications.md>): tables, indexes, alarms, events and permissions
-    * [Programs](<\(clone)/Sources/Documentation/Build/Programs.md>): the command line, and commands of your own
-    * [Calls](<\(clone)/Sources/Documentation/Build/Calls.md>): clients in Swift, proofs, and real nodes in a test
-    * [Attacks](<\(clone)/Tests/Kit/WitanTesting/WitanTesting.docc/WitanTesting.md>): all kinds of promise
+    * [Applications](<\(clone)/Sources/Documentation/Build/Applications.md>): tables, indexes, alarms, permissions and the command line
+    * [Clients](<\(clone)/Sources/Documentation/Build/Clients.md>): calls from Swift, events, proofs, and real nodes in a test
+    * [Attacks](<\(clone)/Sources/Documentation/Test/Attacks.md>): all kinds of promise
     * [Upgrades](<\(clone)/Sources/Documentation/Build/Upgrades.md>) and [the runbook](<\(clone)/Sources/Documentation/Operate/Runbook.md>): changing and operating a live network
     """
   }

@@ -12,6 +12,7 @@ extension Program {
     name: "witan",
     summary: "Byzantine-fault-tolerant agreement on proof blocks",
     version: witanVersion,
+    preparations: Preparation.all,
     commands: [
       SimulateCommand.command(in: .witan),
       CampaignCommand.command(in: .witan, adding: [RollupCampaign.command]),

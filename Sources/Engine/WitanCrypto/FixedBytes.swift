@@ -35,9 +35,9 @@ extension FixedBytes {
 
   /// Calls `body` with the raw bytes.
   @inlinable
-  public func withBytes<Result>(_ body: (UnsafeRawBufferPointer) throws -> Result) rethrows
-    -> Result
-  {
+  public func withBytes<Result>(
+    _ body: (UnsafeRawBufferPointer) throws -> Result
+  ) rethrows -> Result {
     try withUnsafeBytes(of: self, body)
   }
 

@@ -1,7 +1,8 @@
 import CWitanSodium
 
-/// A sum of sixteen bytes (RFC 8439) that is several times faster than SHA-256. With any key it detects accidental
-/// damage. It detects forgeries only if its key is secret, and is used for one message.
+/// A sum of sixteen bytes (RFC 8439) that is several times faster than SHA-256. With any key it
+/// detects accidental damage. It detects forgeries only if its key is secret, and is used for one
+/// message.
 package enum Poly1305 {
   package static let tagSize = 16
 

@@ -92,7 +92,8 @@ private struct RingContext {
     self.ring = ring
     self.base = base
     var hash = SHA256()
-    // Without the size, a scope could pass for a further key, and two signatures would reveal the secret.
+    // Without the size, a scope could pass for a further key, and two signatures would reveal the
+    // secret.
     withUnsafeBytes(of: UInt32(ring.count).littleEndian) { hash.update($0) }
     for key in ring { hash.update(key) }
     hash.update(scope)

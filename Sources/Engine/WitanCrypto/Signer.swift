@@ -3,6 +3,7 @@ public struct Signer: Sendable {
   private enum Secret: Sendable {
     case ed25519(Ed25519.SecretKey)
     case simulated(SimulatedAuthority.Secret)
+    case external(@Sendable ([UInt8]) -> Signature)
   }
 
   public let publicKey: PublicKey
@@ -14,6 +15,13 @@ public struct Signer: Sendable {
     self.secret = .ed25519(secret)
   }
 
+  /// A signer for an Ed25519 key that is kept elsewhere, for example in hardware. It can't prove
+  /// random values.
+  public init(publicKey: PublicKey, signingWith sign: @escaping @Sendable ([UInt8]) -> Signature) {
+    self.publicKey = publicKey
+    secret = .external(sign)
+  }
+
   init(_ secret: SimulatedAuthority.Secret, publicKey: PublicKey) {
     self.publicKey = publicKey
     self.secret = .simulated(secret)
@@ -23,6 +31,7 @@ public struct Signer: Sendable {
     switch secret {
     case .ed25519(let secret): Ed25519.sign(message, with: secret)
     case .simulated(let secret): SimulatedAuthority.sign(message, with: secret)
+    case .external(let sign): sign(Array(message))
     }
   }
 }
@@ -55,11 +64,12 @@ public enum SignatureScheme: Sendable {
 
 extension Signer {
   /// Proves a random value that the key and the input determine: a ``VRF`` proof, or a simulated
-  /// signature, which is unique too. Nil only if libsodium can't start.
+  /// signature, which is unique too. Nil if the key is kept elsewhere, or libsodium can't start.
   public func randomnessProof(of input: [UInt8]) -> [UInt8]? {
     switch secret {
     case .ed25519(let secret): VRF.prove(input, by: secret)?.proof.bytes
     case .simulated: input.withUnsafeBytes { sign($0) }.bytes
+    case .external: nil
     }
   }
 }

@@ -52,7 +52,8 @@ public enum VRF {
   public static func prove(
     _ input: [UInt8], by secret: Ed25519.SecretKey
   ) -> (output: [UInt8], proof: Proof)? {
-    let (key, scalar) = (secret.publicKey, secret.scalar)
+    let key = secret.publicKey
+    let scalar = secret.scalar
     guard let point = point(of: input, under: key), let gamma = point.times(scalar) else {
       return nil
     }

@@ -3,8 +3,8 @@ import Synchronization
 /// A bounded, thread-safe cache of successful verifications whose result depends only on the
 /// verified bytes. A hit costs one hash instead of elliptic-curve arithmetic.
 ///
-/// Replicas and checkers that share a process verify the same bytes many times. A new entry replaces
-/// the older of the two in its slot. Failures aren't cached.
+/// Replicas and checkers that share a process verify the same bytes many times. A new entry
+/// replaces the older of the two in its slot. Failures aren't cached.
 public final class VerificationCache: Sendable {
   /// Digests of verified questions; the first 16 bits select the slot.
   private let known: Mutex<[(newer: Digest, older: Digest)]>
@@ -42,8 +42,9 @@ public final class VerificationCache: Sendable {
 }
 
 extension SignatureScheme {
-  /// Verifies a signature by `key` with `check`, unless it is cached. A hit doesn't read the message:
-  /// `digest` and `context` together must determine the key, the signature and the message.
+  /// Verifies a signature by `key` with `check`, unless it is cached. A hit doesn't read the
+  /// message: `digest` and `context` together must determine the key, the signature and the
+  /// message.
   package func verifies(
     _ digest: Digest, in context: Digest, with check: (SignatureScheme) -> Bool
   ) -> Bool {

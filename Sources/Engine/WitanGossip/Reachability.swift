@@ -44,7 +44,8 @@ public struct Reachability: Sendable {
   public init(count: Int, private probability: Double, symmetric share: Double, draw: Draw) {
     classes = (0..<count).map { node in
       var draw = draw.split("nat", UInt64(node))
-      let (isPrivate, isSymmetric) = (draw.chance(probability), draw.chance(share))
+      let isPrivate = draw.chance(probability)
+      let isSymmetric = draw.chance(share)
       return isPrivate ? isSymmetric ? .symmetric : .restricted : .open
     }
   }

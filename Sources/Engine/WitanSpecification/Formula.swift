@@ -22,7 +22,8 @@ package struct Symbol: Hashable, Sendable {
   func callAsFunction(_ arguments: Formula...) -> Formula { Formula(.call(self), arguments) }
 }
 
-/// An expression of first-order logic, which a solver can reason about and a simulator can evaluate.
+/// An expression of first-order logic, which a solver can reason about and a simulator can
+/// evaluate.
 package struct Formula: Hashable, Sendable {
   package enum Operator: String, Sendable {
     case and, or, not
@@ -38,7 +39,8 @@ package struct Formula: Hashable, Sendable {
     case variable(String, Sort)
     case call(Symbol)
     case apply(Operator)
-    /// A variable, a condition, and perhaps the variable's exclusive lower and inclusive upper bound.
+    /// A variable, a condition, and perhaps the variable's exclusive lower and inclusive upper
+    /// bound.
     case all
     /// A variable for members, a condition that a quorum of them satisfies, and their epoch.
     case quorum
@@ -87,9 +89,9 @@ func all(_ variable: Formula, _ condition: Formula) -> Formula {
   Formula(.all, [variable, condition])
 }
 
-func all(_ variable: Formula, above low: Formula, upTo high: Formula, _ condition: Formula)
-  -> Formula
-{
+func all(
+  _ variable: Formula, above low: Formula, upTo high: Formula, _ condition: Formula
+) -> Formula {
   Formula(.all, [variable, condition, low, high])
 }
 
@@ -123,9 +125,9 @@ package final class Action: Sendable {
 
 let always = !Formula(.number(0, .bool))
 
-func set(_ target: Formula, to value: Formula = always, if condition: Formula = always)
-  -> Action.Update
-{
+func set(
+  _ target: Formula, to value: Formula = always, if condition: Formula = always
+) -> Action.Update {
   Action.Update(target: target, value: value, condition: condition)
 }
 

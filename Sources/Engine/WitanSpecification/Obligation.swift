@@ -22,8 +22,8 @@ package struct Obligation: Sendable {
     + Action.allCases.flatMap { $0.rules.map(\.condition) })
     .flatMap(\.symbols).distinct
 
-  /// The question whether an action can happen while all assumptions and invariants hold. Otherwise its
-  /// obligations would say nothing.
+  /// The question whether an action can happen while all assumptions and invariants hold. Otherwise
+  /// its obligations would say nothing.
   package static func enabling(_ action: Action) -> Obligation {
     Obligation(
       name: action.name, action: action, premises: action.rules.map(\.condition), updates: [],
@@ -67,7 +67,8 @@ package struct Obligation: Sendable {
   /// The obligation in SMT-LIB, for any number of members, views, heights and epochs.
   package var script: String { script(Printer(), premises) }
 
-  /// The same in a small world, with all invariants. Any solution is an example: see ``describe(_:)``.
+  /// The same in a small world, with all invariants. Any solution is an example: see
+  /// ``describe(_:)``.
   package var smallScript: String {
     let printer = Printer(isSmall: true)
     let facts = (variables + Self.symbols.flatMap(printer.entries)).map { fact in

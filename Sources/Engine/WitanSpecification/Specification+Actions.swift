@@ -1,5 +1,5 @@
-// All that a correct member `n` may do. Faulty members need no actions: every rule accepts any statement
-// of theirs. The sections are those of Castro and Liskov, OSDI '99.
+// All that a correct member `n` may do. Faulty members need no actions: every rule accepts any
+// statement of theirs. The sections are those of Castro and Liskov, OSDI '99.
 
 private let isInView = v === view(n) && !isChangingView(n)
 private let isAboveStable = height(stable(n)) < height(b)
@@ -15,9 +15,9 @@ private func sign(_ kind: Statements, _ subject: Formula) -> Action.Update {
 }
 
 /// Raises a height to at least this one.
-private func raise(_ target: Formula, to h: Formula, if condition: Formula = always)
-  -> Action.Update
-{
+private func raise(
+  _ target: Formula, to h: Formula, if condition: Formula = always
+) -> Action.Update {
   set(target, to: h, if: condition && target < h)
 }
 
@@ -180,7 +180,8 @@ extension Action {
         shownView(r, h) === lockedView(n, h) && shownBlock(r, h) === lockedBlock(n, h)),
     ], then: [set(view(n), to: v), set(isChangingView(n)), sign(.viewChange, r)])
 
-  /// From the highest checkpoint on, each block is the latest lock that follows the block before it.
+  /// From the highest checkpoint on, each block is the latest lock that follows the block before
+  /// it.
   package static let select = Action(
     "select", v, o,
     if: [
@@ -315,7 +316,8 @@ extension Action {
       set(heardView(n, k), to: v, if: hasHeard(n, k) ==> v < heardView(n, k)), set(hasHeard(n, k)),
     ])
 
-  /// A quorum had neither passed block `b` nor reached view `u`, and the member has left both behind.
+  /// A quorum had neither passed block `b` nor reached view `u`, and the member has left both
+  /// behind.
   package static let rejoin = Action(
     "rejoin", n, b, u,
     if: [

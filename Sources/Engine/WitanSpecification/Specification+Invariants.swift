@@ -53,7 +53,8 @@ private func noConflict(_ kind: Statements, in place: Symbol.Place) -> Formula {
   return kind[place](N, V, x) && kind[place](N, other, y) && heights[0] === heights[1] ==> x === y
 }
 
-/// Each quorum that could answer from a state before `block` has a correct member that has shown more.
+/// Each quorum that could answer from a state before `block` has a correct member that has shown
+/// more.
 private func isVisible(_ block: Formula, by shown: Symbol) -> Formula {
   leads(A, to: block) && height(A) < height(block)
     ==> quorumMeets(in: epochAfter(A), height(A) < shown(m))
@@ -294,7 +295,8 @@ let consequences: [Invariant] =
       (signed(.prepare, V, A) || signed(.commit, V, A)
         || signed(.checkpoint, V, S) && lastBlock(S) === A)
         && hasState(B) && height(B) < height(A) ==> epochAfter(B) <= epoch(V)),
-    // A theorem: one height has at most one certified state, even if the application isn't deterministic.
+    // A theorem: one height has at most one certified state, even if the application isn't
+    // deterministic.
     Invariant(
       "one-state", by: .consequence, using: "attest-quorum durable signed-once certified one-chain",
       isAttested(V, S) && isAttested(W, Z) && height(lastBlock(S)) === height(lastBlock(Z)) ==> S

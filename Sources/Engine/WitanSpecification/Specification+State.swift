@@ -1,7 +1,9 @@
-// The protocol's vocabulary, assumptions and state. Its actions and invariants are in the two other files.
+// The protocol's vocabulary, assumptions and state. Its actions and invariants are in the two other
+// files.
 // swift-format-ignore-file: AlwaysUseLowerCamelCase
 
-// Small letters are an action's parameters, or bound by a quantifier. Capitals stand for all values.
+// Small letters are an action's parameters, or bound by a quantifier. Capitals stand for all
+// values.
 let (n, m, k) = (Formula("n", .member), Formula("m", .member), Formula("k", .member))
 let (N, M) = (Formula("N", .member), Formula("M", .member))
 let (u, v, T) = (Formula("u", .view), Formula("v", .view), Formula("T", .view))
@@ -25,8 +27,8 @@ let epoch = Symbol("epoch", .fixed, .view, is: .epoch)
 let firstView = Symbol("firstView", .fixed, .epoch, is: .view)
 let height = Symbol("height", .fixed, .block, is: .height)
 let ancestor = Symbol("ancestor", .fixed, .block, .height, is: .block)
-/// The state after a block names the next block's epoch, and a height up to which that epoch lasts at
-/// least: the high watermark, or a possible end of the epoch before it.
+/// The state after a block names the next block's epoch, and a height up to which that epoch lasts
+/// at least: the high watermark, or a possible end of the epoch before it.
 let epochAfter = Symbol("epochAfter", .fixed, .block, is: .epoch)
 let watermark = Symbol("watermark", .fixed, .block, is: .height)
 let lastBlock = Symbol("lastBlock", .fixed, .checkpoint, is: .block)
@@ -100,7 +102,8 @@ let view = Symbol("view", .memory, .member, is: .view)
 let isChangingView = Symbol("isChangingView", .memory, .member)
 let openedBy = Symbol("openedBy", .memory, .member, is: .newView)
 let stable = Symbol("stable", .memory, .member, is: .block)
-/// The member prepares new blocks in its view. A `restart` overwrites the next two, so no disk has them.
+/// The member prepares new blocks in its view. A `restart` overwrites the next two, so no disk has
+/// them.
 let isPreparing = Symbol("isPreparing", .memory, .member)
 let isAbstaining = Symbol("isAbstaining", .memory, .member)
 let accepted = Symbol("accepted", .memory, .member, .height, is: .block)
@@ -109,10 +112,12 @@ let lockedBlock = Symbol("lockedBlock", .memory, .member, .height, is: .block)
 /// The block and its ancestors above the stable checkpoint were locked in this view, or as decided.
 let isAnchored = Symbol("isAnchored", .memory, .member, .view, .block)
 let hasAttested = Symbol("hasAttested", .memory, .member, .height)
-/// The last block in the member's state, and the highest one that it has executed with this journal.
+/// The last block in the member's state, and the highest one that it has executed with this
+/// journal.
 let applied = Symbol("applied", .memory, .member, is: .block)
 let reached = Symbol("reached", .memory, .member, is: .height)
-/// The highest block that the member has locked or executed. A crash may lose the decisions of such blocks.
+/// The highest block that the member has locked or executed. A crash may lose the decisions of such
+/// blocks.
 let mayHaveReached = Symbol("mayHaveReached", .memory, .member, is: .height)
 let isRejoining = Symbol("isRejoining", .memory, .member)
 /// The lowest position that each other member has reported since the journal was lost.
@@ -140,14 +145,16 @@ let lastAttested = Symbol("lastAttested", .network, .member, is: .height)
 
 // MARK: Clients
 
-/// The highest block whose results a member has sent in an epoch, which is named by one of its views.
+/// The highest block whose results a member has sent in an epoch, which is named by one of its
+/// views.
 let repliedUpTo = Symbol("repliedUpTo", .network, .member, .view, is: .height)
 /// The highest block that a member has shown to be executed, by a checkpoint vote or a reply.
 let lastShown = Symbol("lastShown", .network, .member, is: .height)
 /// The latest block for which a client has the replies of a quorum.
 let acknowledged = Symbol("acknowledged", .network, is: .block)
-// Reads don't change a member, so the proof follows a single one, which stands for each. These are the
-// values of the two symbols above when it began, the states that it was answered from, and its results.
+// Reads don't change a member, so the proof follows a single one, which stands for each. These are
+// the values of the two symbols above when it began, the states that it was answered from, and its
+// results.
 let shownBeforeRead = Symbol("shownBeforeRead", .network, .member, is: .height)
 let acknowledgedBeforeRead = Symbol("acknowledgedBeforeRead", .network, is: .block)
 let hasAnswered = Symbol("hasAnswered", .network, .member, .view, .block)

@@ -140,7 +140,8 @@ struct Builder {
     }
   }
 
-  /// Adds the entries of a tree below a key, or those from that key on. Reads only the path to the key.
+  /// Adds the entries of a tree below a key, or those from that key on. Reads only the path to the
+  /// key.
   mutating func add(_ node: Node, cutAt boundary: [UInt8], keepingLower: Bool) throws {
     let (found, isEqual) = node.page.find(boundary)
     try node.page.forEachEntry { index, key, payload, isLink in
@@ -238,7 +239,7 @@ struct Builder {
       (left.height == height ? left.weight : Page.childWeight)
       + (right.height == height ? right.weight : Page.childWeight)
     if weight > Page.capacity || right.depth == 1 {
-      height = height + 1
+      height += 1
       weight = 2 * Page.childWeight
     }
     try right.height == height ? open(groups.count - 1) : close(groups.count - 1)
@@ -300,9 +301,9 @@ struct Builder {
     items.replaceSubrange(range, with: CollectionOfOne(closed))
   }
 
-  private mutating func emit(_ bytes: [UInt8], key: Range<Int>, children: [Resident?]) throws
-    -> Item
-  {
+  private mutating func emit(
+    _ bytes: [UInt8], key: Range<Int>, children: [Resident?]
+  ) throws -> Item {
     let node = try page(bytes, children: children)
     return item(linkTo: node.page, key: key, node.resident)
   }

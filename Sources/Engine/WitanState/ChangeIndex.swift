@@ -1,4 +1,5 @@
-/// The latest record of each key in a `ChangeLog`, sorted by key: a B-tree whose copies share unchanged nodes.
+/// The latest record of each key in a `ChangeLog`, sorted by key: a B-tree whose copies share
+/// unchanged nodes.
 struct ChangeIndex: Sendable {
   typealias Position = ChangeLog.Position
 
@@ -23,8 +24,8 @@ struct ChangeIndex: Sendable {
 
   private static let order = 40
 
-  /// A leaf has only entries. Otherwise `entries` separate the children: each is a record with the first key of
-  /// the next child. No child is empty.
+  /// A leaf has only entries. Otherwise `entries` separate the children: each is a record with the
+  /// first key of the next child. No child is empty.
   private var entries: [Entry] = []
   private var children: [ChangeIndex] = []
 
@@ -33,8 +34,9 @@ struct ChangeIndex: Sendable {
   private var firstEntry: Entry { children.first?.firstEntry ?? entries[0] }
 
   /// The number of entries that aren't after a key, and whether the last of them has that key.
-  private func search(_ sought: Sought, in log: borrowing ChangeLog) -> (index: Int, isEqual: Bool)
-  {
+  private func search(
+    _ sought: Sought, in log: borrowing ChangeLog
+  ) -> (index: Int, isEqual: Bool) {
     var isEqual = false
     let (high, low) = sought.head
     let index = bisect(0..<entries.count) { index in
@@ -87,9 +89,9 @@ struct ChangeIndex: Sendable {
   // MARK: Writing
 
   /// Returns the key's previous record.
-  mutating func set(_ sought: Sought, to position: Position, in log: borrowing ChangeLog)
-    -> Position?
-  {
+  mutating func set(
+    _ sought: Sought, to position: Position, in log: borrowing ChangeLog
+  ) -> Position? {
     let previous = insert(sought, position, in: log)
     if entries.count == Self.order {
       let (separator, right) = split()
@@ -98,9 +100,9 @@ struct ChangeIndex: Sendable {
     return previous
   }
 
-  private mutating func insert(_ sought: Sought, _ position: Position, in log: borrowing ChangeLog)
-    -> Position?
-  {
+  private mutating func insert(
+    _ sought: Sought, _ position: Position, in log: borrowing ChangeLog
+  ) -> Position? {
     let (index, isEqual) = search(sought, in: log)
     guard !children.isEmpty else {
       if isEqual { return exchange(&entries[index - 1].position, with: position) }
@@ -128,7 +130,8 @@ struct ChangeIndex: Sendable {
     return (separator, right)
   }
 
-  /// Returns a key to its previous record, or removes it. No entry names its present record afterwards.
+  /// Returns a key to its previous record, or removes it. No entry names its present record
+  /// afterwards.
   mutating func undo(_ sought: Sought, to previous: Position?, in log: borrowing ChangeLog) {
     let (index, isEqual) = search(sought, in: log)
     guard !children.isEmpty else {

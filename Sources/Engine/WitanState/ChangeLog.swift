@@ -1,5 +1,5 @@
-/// The writes to a map in their order. Each record names the one that it replaces, so the log also serves to undo
-/// a transaction. Copies share all but the last chunk.
+/// The writes to a map in their order. Each record names the one that it replaces, so the log also
+/// serves to undo a transaction. Copies share all but the last chunk.
 ///
 /// ```
 /// record  previous:8 size:4 length:4 key value      the size of a deletion is -1
@@ -49,9 +49,9 @@ struct ChangeLog: Sendable {
   }
 
   @inline(__always)
-  func withRecord<Result>(at position: Position, _ body: (Record) throws -> Result) rethrows
-    -> Result
-  {
+  func withRecord<Result>(
+    at position: Position, _ body: (Record) throws -> Result
+  ) rethrows -> Result {
     try (position.chunk == full.count ? last : full[Int(position.chunk)]).withUnsafeBytes { bytes in
       let header = bytes.loadUnaligned(fromByteOffset: Int(position.offset), as: Header.self)
       let start = Int(position.offset) + Header.size

@@ -1,4 +1,5 @@
-/// Changes that aren't hashed yet. A write allocates nothing of its own, and copies share most of their memory.
+/// Changes that aren't hashed yet. A write allocates nothing of its own, and copies share most of
+/// their memory.
 struct Changes: Sendable {
   typealias Change = StateMap.Change
   private typealias Sought = ChangeIndex.Sought

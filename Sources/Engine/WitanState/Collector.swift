@@ -33,7 +33,8 @@ struct Collector: Sendable {
       ahead = (kept.map { ($0, false) } + latest.map { ($0, true) }).filter { $0.0 != .zero }
       marked = Set(ahead.map { Self.mark(of: $0.digest) })
     }
-    // One leaf below each page is read, too. Damage would otherwise build up in data that is never used.
+    // One leaf below each page is read, too. Damage would otherwise build up in data that is never
+    // used.
     let sample = Int(latest.reduce(0) { $0 ^ Self.mark(of: $1) } >> 40)
     var budget = budget
     var position = swept ?? .zero

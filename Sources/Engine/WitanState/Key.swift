@@ -1,7 +1,7 @@
 import CWitanCrypto
 
-/// Negative if `a` comes before `b`, zero if they are equal. Keys are compared byte by byte, and a key
-/// comes before all that extend it.
+/// Negative if `a` comes before `b`, zero if they are equal. Keys are compared byte by byte, and a
+/// key comes before all that extend it.
 @inline(__always)
 package func compare(_ a: UnsafeRawBufferPointer, _ b: UnsafeRawBufferPointer) -> Int {
   guard let left = a.baseAddress, let right = b.baseAddress else { return a.count - b.count }

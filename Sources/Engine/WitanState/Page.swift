@@ -8,9 +8,9 @@ import WitanCrypto
 /// entry  shared:1 rest:1 size:2 key payload
 /// ```
 ///
-/// A key repeats `shared` bytes of the previous one, followed by `rest` more. The payload is a value
-/// of `size` bytes, or a link to another page if `size` is 0xFFFF. With a `size` of up to 128 less, as many bytes
-/// of a Bloom filter follow the link.
+/// A key repeats `shared` bytes of the previous one, followed by `rest` more. The payload is a
+/// value of `size` bytes, or a link to another page if `size` is 0xFFFF. With a `size` of up to 128
+/// less, as many bytes of a Bloom filter follow the link.
 public final class Page: Equatable, Sendable {
   /// A reference to a page, with all that is needed to place it without reading it.
   struct Link {
@@ -82,12 +82,13 @@ public final class Page: Equatable, Sendable {
     guard bytes.count > 1, bytes.count <= Self.byteLimit else { return nil }
     height = Int(bytes[0])
     guard let layout = bytes.withUnsafeBytes(Self.parse) else { return nil }
-    (self.bytes, (starts, weight, hasLinks)) = (bytes, layout)
+    self.bytes = bytes
+    (starts, weight, hasLinks) = layout
     digest = known ?? SHA256.hash(bytes)
   }
 
-  /// A leaf with other values of the same sizes, which is much faster to make than a new one. Nil if
-  /// the changes do more than that.
+  /// A leaf with other values of the same sizes, which is much faster to make than a new one. Nil
+  /// if the changes do more than that.
   init?(_ leaf: Page, overwriting range: Range<Int>, of edits: borrowing EditList) {
     var bytes = leaf.bytes
     for index in range {
@@ -127,7 +128,8 @@ public final class Page: Equatable, Sendable {
       while offset < bytes.count {
         guard offset + 4 <= bytes.count else { return nil }
         let entry = Entry(at: offset, in: bytes)
-        let (shared, rest) = (entry.shared, entry.rest)
+        let shared = entry.shared
+        let rest = entry.rest
         weight += height == 0 ? shared + entry.end - offset : childWeight
         guard entry.end <= bytes.count, weight <= capacity, shared <= length,
           entry.keyLength <= StateMap.keyLimit
@@ -203,8 +205,8 @@ public final class Page: Equatable, Sendable {
     bytes.withUnsafeBytes { key.append(contentsOf: $0.part(entry.rest)) }
   }
 
-  /// In a leaf, the key of an entry. Above, as much of a child's first key as distinguishes the child from its
-  /// neighbours. Earlier entries supply the shared bytes.
+  /// In a leaf, the key of an entry. Above, as much of a child's first key as distinguishes the
+  /// child from its neighbours. Earlier entries supply the shared bytes.
   func key(at index: Int) -> [UInt8] {
     bytes.withUnsafeBytes { bytes in
       let length = Entry(at: Int(starts[index]), in: bytes).keyLength
@@ -243,8 +245,8 @@ public final class Page: Equatable, Sendable {
 
   /// The index of the last key that isn't after `key`, or -1, and whether it is that key.
   ///
-  /// `key` has `matched` bytes in common with the previous entry. An entry that shares more with that one
-  /// is before `key`, too, and one that shares less is after it.
+  /// `key` has `matched` bytes in common with the previous entry. An entry that shares more with
+  /// that one is before `key`, too, and one that shares less is after it.
   func find(_ key: UnsafeRawBufferPointer) -> (index: Int, isEqual: Bool) {
     bytes.withUnsafeBytes { bytes in
       var index = -1

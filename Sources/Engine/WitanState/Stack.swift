@@ -1,6 +1,7 @@
 import WitanCrypto
 
-/// The keys with the same first bit. The halves share no page, so a proof for one shows no entry of the other.
+/// The keys with the same first bit. The halves share no page, so a proof for one shows no entry of
+/// the other.
 enum Half: UInt8, CaseIterable {
   case lower = 0
   case upper = 0x80
@@ -14,17 +15,19 @@ enum Half: UInt8, CaseIterable {
   }
 }
 
-/// The trees of one half of a state, newest first. The last one is the *base*, and the others are *runs*. A key
-/// has the value in the newest tree that contains it.
+/// The trees of one half of a state, newest first. The last one is the *base*, and the others are
+/// *runs*. A key has the value in the newest tree that contains it.
 ///
-/// In a large tree, nearly every write replaces a whole leaf. So a checkpoint with many writes stores them as a
-/// run, whose leaves are full. Runs are merged into an older tree when they can change many entries in each of its leaves.
+/// In a large tree, nearly every write replaces a whole leaf. So a checkpoint with many writes
+/// stores them as a run, whose leaves are full. Runs are merged into an older tree when they can
+/// change many entries in each of its leaves.
 ///
-/// A merge *drains* some adjacent runs into the next tree: each checkpoint moves their first entries there, in
-/// proportion to its own writes. Its work is therefore bounded, and all replicas have the same pages after each checkpoint.
+/// A merge *drains* some adjacent runs into the next tree: each checkpoint moves their first
+/// entries there, in proportion to its own writes. Its work is therefore bounded, and all replicas
+/// have the same pages after each checkpoint.
 ///
-/// A deletion removes its key from all trees at once. With markers for deleted keys, a range could need any number
-/// of pages to find one entry.
+/// A deletion removes its key from all trees at once. With markers for deleted keys, a range could
+/// need any number of pages to find one entry.
 ///
 /// ```
 /// root   0xFE, and a link to the stack of each half that has entries   key: first byte of the half
@@ -58,24 +61,26 @@ struct Stack {
     var bytes: Int { weight + longBytes }
 
     /// Whether a new run is cheaper than changing a tree of this weight.
-    func deserveRun(above treeWeight: @autoclosure () throws -> Int, threshold: Int) rethrows
-      -> Bool
-    {
+    func deserveRun(
+      above treeWeight: @autoclosure () throws -> Int, threshold: Int
+    ) rethrows -> Bool {
       try count > threshold && treeWeight() > 2 * bytes
     }
   }
 
   /// The maximum number of trees, which bounds the cost of a read and the size of a proof.
   static let limit = 12
-  /// The number of levels in all trees from which no run is added. Chosen keys could make each tree very high.
+  /// The number of levels in all trees from which no run is added. Chosen keys could make each tree
+  /// very high.
   private static let levelLimit = 40
 
   private static let keySize = 18
 
   private let builder: Builder
   private var trees: [Tree] = []
-  /// The size of the long values that were written since the last merge into the base began. They count towards the
-  /// next one: otherwise replaced values could take a thousand times the space of the entries.
+  /// The size of the long values that were written since the last merge into the base began. They
+  /// count towards the next one: otherwise replaced values could take a thousand times the space of
+  /// the entries.
   private var longBytes = 0
 
   private var reader: PageReader { builder.reader }
@@ -155,8 +160,8 @@ struct Stack {
     longBytes = trees.count > 1 ? longBytes + writes.longBytes : 0
     guard let runThreshold else { return }
     beginMerges()
-    // Merges outrun the writes, and continue slowly without any. Long values count less: they may have begun a
-    // merge in which each entry replaces a leaf.
+    // Merges outrun the writes, and continue slowly without any. Long values count less: they may
+    // have begun a merge in which each entry replaces a leaf.
     try continueMerges(by: writes.weight * 3 / 2 + writes.longBytes / 32 + 16 * runThreshold + 1)
   }
 
@@ -212,8 +217,8 @@ struct Stack {
     !trees[index].isDraining && (index == 0 || !trees[index - 1].isDraining)
   }
 
-  /// The idle runs just above a tree drain into it when they have half the weight of the base, or two and a half
-  /// times that of a run. About four runs of one size thus become one.
+  /// The idle runs just above a tree drain into it when they have half the weight of the base, or
+  /// two and a half times that of a run. About four runs of one size thus become one.
   private mutating func beginMerges() {
     for target in trees.indices.reversed() where isIdle(target) {
       let sources = Array((0..<target).reversed().prefix(while: isIdle))
@@ -254,9 +259,11 @@ struct Stack {
 }
 
 extension Builder {
-  /// Returns the root of a state after changes. A single tree gets its first run only when that pays.
-  func apply(_ changes: Changes, to root: StateMap.Root, runThreshold: Int?) throws -> StateMap.Root
-  {
+  /// Returns the root of a state after changes. A single tree gets its first run only when that
+  /// pays.
+  func apply(
+    _ changes: Changes, to root: StateMap.Root, runThreshold: Int?
+  ) throws -> StateMap.Root {
     guard !changes.isEmpty || runThreshold != nil else { return root }
     guard let top = try root.read(with: reader),
       try usesStacks(for: changes, under: top, runThreshold)
@@ -278,9 +285,9 @@ extension Builder {
     return StateMap.Root(digest: node?.page.digest ?? .zero, resident: node?.resident)
   }
 
-  private func usesStacks(for changes: Changes, under top: Node, _ runThreshold: Int?) throws
-    -> Bool
-  {
+  private func usesStacks(
+    for changes: Changes, under top: Node, _ runThreshold: Int?
+  ) throws -> Bool {
     if top.page.height == Page.halvesHeight { return true }
     guard let runThreshold else { return false }
     return try Stack.Writes(in: changes).deserveRun(

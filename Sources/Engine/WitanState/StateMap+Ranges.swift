@@ -61,7 +61,8 @@ extension StateMap {
     }
   }
 
-  /// The entries from `start` up to, but without, `end`. If they descend, the greatest key comes first.
+  /// The entries from `start` up to, but without, `end`. If they descend, the greatest key comes
+  /// first.
   public func entries(
     from start: [UInt8] = [], below end: [UInt8]? = nil, descending: Bool = false
   ) -> Cursor {

@@ -9,9 +9,9 @@ import WitanCrypto
 /// try StateMap(root: state.root, in: proof.source).value(of: key) == found
 /// ```
 ///
-/// A write is kept in memory and hashed later, together with all others. Everything else is read from pages, each
-/// of which is checked against the root. The root depends only on the entries, unless the map continues a checkpoint
-/// that a host has stored with runs: see ``mergedRoot``.
+/// A write is kept in memory and hashed later, together with all others. Everything else is read
+/// from pages, each of which is checked against the root. The root depends only on the entries,
+/// unless the map continues a checkpoint that a host has stored with runs: see ``mergedRoot``.
 public struct StateMap: Sendable {
   /// A new value of a key, or its deletion.
   public struct Change: Equatable, Sendable {
@@ -49,7 +49,8 @@ public struct StateMap: Sendable {
   var frozen: [(checkpoint: UInt64, changes: Changes, runThreshold: Int?)] = []
   var changes = Changes()
   package var reader: PageReader
-  /// A sum over all writes, in any order. It is no digest, and only helps to find where two runs differ.
+  /// A sum over all writes, in any order. It is no digest, and only helps to find where two runs
+  /// differ.
   @usableFromInline package private(set) var checksum: UInt64 = 0
 
   /// An empty map in memory.
@@ -89,8 +90,9 @@ public struct StateMap: Sendable {
     return nil
   }
 
-  private func value(of key: UnsafeRawBufferPointer, under top: Node) throws(StateFault) -> [UInt8]?
-  {
+  private func value(
+    of key: UnsafeRawBufferPointer, under top: Node
+  ) throws(StateFault) -> [UInt8]? {
     guard let (index, leaf) = try reader.find(key, under: top) else { return nil }
     return try reader.value(index, of: leaf)
   }
@@ -130,7 +132,8 @@ public struct StateMap: Sendable {
     return result
   }
 
-  /// Makes the following changes undoable until ``endTransaction(keeping:)``. Transactions may nest.
+  /// Makes the following changes undoable until ``endTransaction(keeping:)``. Transactions may
+  /// nest.
   public mutating func beginTransaction() { changes.beginTransaction() }
 
   /// Keeps or undoes the changes of the innermost transaction.
@@ -147,8 +150,8 @@ public struct StateMap: Sendable {
     get throws(StateFault) { try hashed().base.digest }
   }
 
-  /// The root that the entries have as a single tree. It is equal for equal entries, whatever their history. If
-  /// the map has runs, this reads all of it. Otherwise it is ``root``.
+  /// The root that the entries have as a single tree. It is equal for equal entries, whatever their
+  /// history. If the map has runs, this reads all of it. Otherwise it is ``root``.
   public var mergedRoot: Digest {
     get throws {
       let map = try hashed()
@@ -163,7 +166,8 @@ public struct StateMap: Sendable {
     if !reader.isHosted, !changes.isInTransaction { self = try hashed() }
   }
 
-  /// With a threshold, the latest changes are those of a checkpoint, and are stored as a host would store them.
+  /// With a threshold, the latest changes are those of a checkpoint, and are stored as a host would
+  /// store them.
   package func hashed(runThreshold: Int? = nil) throws(StateFault) -> StateMap {
     var map = StateMap(root: .zero, reader)
     do { map.base = try root(builtBy: Builder(reading: reader), runThreshold: runThreshold) } catch
@@ -206,7 +210,8 @@ public struct StateMap: Sendable {
 
   // MARK: Checkpoints
 
-  /// Takes the changes since the last checkpoint from a map that had the same entries at that checkpoint.
+  /// Takes the changes since the last checkpoint from a map that had the same entries at that
+  /// checkpoint.
   package mutating func adoptChanges(of other: StateMap) {
     changes = other.changes
     checksum = other.checksum
@@ -215,8 +220,8 @@ public struct StateMap: Sendable {
   /// The root of the pages that reads may need.
   package var savedRoot: Digest { base.digest }
 
-  /// Marks the present entries as those of a checkpoint. Its threshold stays with it, so that the map has the same
-  /// root before and after it is saved.
+  /// Marks the present entries as those of a checkpoint. Its threshold stays with it, so that the
+  /// map has the same root before and after it is saved.
   package mutating func freeze(as checkpoint: UInt64, runThreshold: Int? = nil) {
     frozen.append((checkpoint, changes, runThreshold))
     changes = Changes()

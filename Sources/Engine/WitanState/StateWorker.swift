@@ -8,7 +8,8 @@ public struct StateJob: Sendable {
     /// kept roots contain. Nothing is collected without `kept`.
     case save([StateMap], kept: [Digest]?)
     /// Store fetched pages, and look for further missing ones: under the roots of a new target if
-    /// there is one. `own` are the roots of an intact saved state. Collects when the target is complete.
+    /// there is one. `own` are the roots of an intact saved state. Collects when the target is
+    /// complete.
     case fetch([Page], target: [Digest]?, own: [Digest], kept: [Digest])
   }
 
@@ -39,7 +40,8 @@ extension StateJob {
   package static let memoryBytes = 2 * batchBytes + 8 * EditList.byteLimit
 }
 
-/// Saves checkpoints, collects old pages and stores fetched ones. Use one for each run of a replica.
+/// Saves checkpoints, collects old pages and stores fetched ones. Use one for each run of a
+/// replica.
 public struct StateWorker<Store: PageStore>: Sendable {
   /// The number of pages that are deleted at once.
   private static var deletionLimit: Int { 65_536 }
@@ -81,9 +83,9 @@ public struct StateWorker<Store: PageStore>: Sendable {
   }
 
   /// Collects first, so that the new pages can take the space of the old ones.
-  private mutating func save(_ maps: [StateMap], keeping kept: [Digest]?) throws
-    -> [Digest]
-  {
+  private mutating func save(
+    _ maps: [StateMap], keeping kept: [Digest]?
+  ) throws -> [Digest] {
     var garbage: Set<Digest> = []
     if let kept {
       download = Download()
@@ -154,7 +156,8 @@ public struct StateWorker<Store: PageStore>: Sendable {
   }
 }
 
-/// The pages that a save hasn't written yet, in front of the store. Its later steps read what earlier ones have built.
+/// The pages that a save hasn't written yet, in front of the store. Its later steps read what
+/// earlier ones have built.
 private final class PageBatch: PageSource {
   private struct Content {
     let store: any PageSource

@@ -77,7 +77,8 @@ private struct SingleTreeCursor: Sendable {
   }
 }
 
-/// Visits a range of several trees. Where they have the same key, the entry of the first tree counts.
+/// Visits a range of several trees. Where they have the same key, the entry of the first tree
+/// counts.
 struct TreeCursor: Sendable {
   private let range: KeyRange
   private var cursors: [SingleTreeCursor] = []

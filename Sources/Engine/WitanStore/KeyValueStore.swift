@@ -1,6 +1,7 @@
 import Witan
 
-/// The application of `witan node` and of the simulator: values by key, which all clients can read and write.
+/// The application of `witan node` and of the simulator: values by key, which all clients can read
+/// and write.
 public struct KeyValueStore: ReplicatedApplication {
   public static let settings = Settings(name: "store", tables: [values])
 

@@ -302,6 +302,7 @@ class Session:
         _root, _data, _time = reader.digest(), reader.text(), reader.number()
         self.administrators = reader.list(Reader.digest)
         self.permitted = reader.optional(lambda reader: reader.list(Reader.digest))
+        self.followers = reader.list(lambda reader: reader.fields("I32sQ"))
         # The summary with which the latest known epoch began.
         self.start = read_summary(reader) if reader.optional(Reader.digest) else Record(epoch=0, block=0, digest=None)
         self.changes = []
@@ -532,6 +533,7 @@ def check_vectors(path):
     require(session.request(1, 1_000, [swap_command(b"colour", b"blue")]) == vectors.request, "another request")
     require(session.query(2, CERTIFIED, 1, cbor(question)) == vectors.query, "another query")
     require(value_of(session.check_reply(vectors.reply, vectors.request).result) is None, "another previous value")
+    require(session.receipt(vectors.request, [session.check_reply(vectors.reply, vectors.request)]) == vectors.receipt, "another receipt")
     answer = session.check_answer(vectors.answer, vectors.query)
     root = answer.certificate.summary.root
     require(row_of(answer.result) == b"blue", "another value")

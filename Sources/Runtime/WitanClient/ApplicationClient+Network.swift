@@ -18,19 +18,21 @@ extension ApplicationClient {
 
   /// Approves a change with this client's key, which must be that of an administrator or a member.
   ///
-  /// Refuses a change of members after which those that vote now, together with new ones, are no quorum.
-  /// The network itself would never let it take effect.
+  /// Refuses a change of members after which those that vote now, together with new ones, are no
+  /// quorum. The network itself would never let it take effect.
   @discardableResult
   public func approve(_ change: NetworkChange) async throws -> Approval {
     let present = try await governance()
     if let next = present.applying(change)?.nextMembers, next != present.nextMembers,
       change != .cancel
     {
-      let statuses = await statuses(within: .seconds(2))
       let members = present.members
+      let health = await NetworkHealth(of: members, statuses: statuses(within: .seconds(2)))
       let absent = next.filter { member in
         guard let seat = members.seat(of: member.id), members[seat].power > 0 else { return false }
-        return members[seat].key != member.key || statuses[member.id]?["votes"] != .bool(true)
+        // The member that is to be removed may be the one that claims a cut.
+        return members[seat].key != member.key
+          || [.missing, .notVoting].contains(health.standing(of: member.id))
       }
       guard
         try Membership(next).toleratedFailures(

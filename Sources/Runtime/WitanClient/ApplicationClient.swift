@@ -10,8 +10,9 @@ import Witan
 /// for try await emitted in client.events(after: .start) { print(emitted.event) }
 /// ```
 ///
-/// Use one client from any number of tasks: their calls share requests. Calls throw the application's
-/// own error, `Aborted`, or `ClientFailure`. `Documentation/Build/Calls.md` explains order, time-outs and cancellation.
+/// Use one client from any number of tasks: their calls share requests. Calls throw the
+/// application's own error, `Aborted`, or `ClientFailure`. `Documentation/Build/Clients.md`
+/// explains order, time-outs and cancellation.
 public final class ApplicationClient<App: ReplicatedApplication>: Sendable {
   /// The number of clients whose calls a node has room for on one connection.
   public static var sharingLimit: Int { 64 }
@@ -20,8 +21,8 @@ public final class ApplicationClient<App: ReplicatedApplication>: Sendable {
   let driver: ClientDriver
   private let timeout: Duration
 
-  /// `peers` are the addresses of some replicas; one correct one is enough. Connections are opened with
-  /// the first call. `timeout` limits each call, and `log` reports why one waits.
+  /// `peers` are the addresses of some replicas; one correct one is enough. Connections are opened
+  /// with the first call. `timeout` limits each call, and `log` reports why one waits.
   ///
   /// Two clients must not use the same `key` at the same time.
   public convenience init(
@@ -29,6 +30,30 @@ public final class ApplicationClient<App: ReplicatedApplication>: Sendable {
     key: Ed25519.SecretKey, timeout: Duration = .seconds(60),
     settings: ClientSettings = ClientSettings(),
     log: @escaping LogFunction = { _, _ in }
+  ) throws {
+    try self.init(genesis, checkpoint, peers, ClientKey(key), timeout, settings, log)
+  }
+
+  /// A client whose secret key is kept elsewhere, for example in a hardware module or a signing
+  /// service.
+  ///
+  /// `sign` returns the 64 bytes of a message's Ed25519 signature. It is called on the client's own
+  /// thread for each request and query, and may block. If it throws, all calls in progress throw
+  /// its error. As after a time-out, a command that was signed before may still be executed.
+  public convenience init(
+    genesis: Genesis, from checkpoint: TrustedCheckpoint? = nil, peers: [ReplicaID: Address],
+    key: PublicKey, timeout: Duration = .seconds(60), settings: ClientSettings = ClientSettings(),
+    log: @escaping LogFunction = { _, _ in },
+    signingWith sign: @escaping @Sendable ([UInt8]) throws -> [UInt8]
+  ) throws {
+    try self.init(
+      genesis, checkpoint, peers, ClientKey(key, signingWith: sign), timeout, settings, log)
+  }
+
+  private convenience init(
+    _ genesis: Genesis, _ checkpoint: TrustedCheckpoint?, _ peers: [ReplicaID: Address],
+    _ key: ClientKey,
+    _ timeout: Duration, _ settings: ClientSettings, _ log: @escaping LogFunction
   ) throws {
     // Changes of the network and questions to nodes work with any application.
     if App.self != NoApplication.self { try genesis.require(application: App.settings.name) }
@@ -38,7 +63,8 @@ public final class ApplicationClient<App: ReplicatedApplication>: Sendable {
         timeOfDay: SystemClock.timeOfDay,
         scheme: .remembered(SharedLink.verified), settings: settings)
     }
-    let link = try ClientLink(for: engine(Signer(key)).session, at: peers, log: log)
+    let session = engine(key.signer).session
+    let link = try ClientLink(from: session.light, among: session.members, at: peers, log: log)
     try self.init(key: key, over: SharedLink(link, genesis, makeEngine: engine), timeout: timeout)
   }
 
@@ -48,23 +74,23 @@ public final class ApplicationClient<App: ReplicatedApplication>: Sendable {
   /// Up to ``sharingLimit`` clients can share connections. Nodes give all of them together the room
   /// of one client for frames that wait.
   public convenience init(key: Ed25519.SecretKey, sharing other: ApplicationClient) throws {
-    try self.init(key: key, over: other.shared, timeout: other.timeout)
+    try self.init(key: ClientKey(key), over: other.shared, timeout: other.timeout)
   }
 
-  private init(key: Ed25519.SecretKey, over shared: SharedLink, timeout: Duration) throws {
+  private init(key: ClientKey, over shared: SharedLink, timeout: Duration) throws {
     try shared.keys.withLock { keys in
       guard keys.count < Self.sharingLimit else {
         throw Diagnostic(
           "\(keys.count) clients share these connections already",
           remedy: "create a client with connections of its own")
       }
-      guard keys.insert(key.publicKey).inserted else {
+      guard keys.insert(key.signer.publicKey).inserted else {
         throw Diagnostic("another client uses the same key", remedy: "give each client its own")
       }
     }
     self.shared = shared
     self.timeout = timeout
-    driver = ClientDriver(shared.makeEngine(Signer(key)), of: key.publicKey, over: shared.link)
+    driver = ClientDriver(shared.makeEngine(key.signer), of: key, over: shared.link)
   }
 
   deinit {
@@ -83,7 +109,7 @@ public final class ApplicationClient<App: ReplicatedApplication>: Sendable {
         shared.submit { [driver, timeout] in
           // The task may have been cancelled before it got here.
           guard !cancellation.hasCome.load(ordering: .relaxed) else {
-            return caller.resume(returning: .failure(.notSent(.abandoned)))
+            return caller.resume(returning: .failure(ClientFailure.notSent(.abandoned)))
           }
           driver.begin(call, tag: tag, timeout: timeout, for: caller)
         }
@@ -94,7 +120,7 @@ public final class ApplicationClient<App: ReplicatedApplication>: Sendable {
     }
     switch result {
     case .failure where call.isRead && Task.isCancelled: throw CancellationError()
-    case .failure(.declined(let reason))
+    case .failure(ClientFailure.declined(let reason))
     where !reason.isEmpty && !reason.hasPrefix(Ruling.provisional):
       throw Aborted.unproved(reason: reason)
     default: return try result.get()
@@ -119,12 +145,13 @@ public final class ApplicationClient<App: ReplicatedApplication>: Sendable {
     return Executed(reply: replies, block: outcome.block)
   }
 
-  /// Has a command executed exactly once, and returns proof of that for others. No node can create it later.
+  /// Has a command executed exactly once, and returns proof of that for others. No node can create
+  /// it later.
   ///
   /// The command gets a request of its own, so that the receipt reveals no other call.
-  public func submitWithReceipt(_ command: App.Command) async throws
-    -> (reply: App.Reply, receipt: Receipt)
-  {
+  public func submitWithReceipt(
+    _ command: App.Command
+  ) async throws -> (reply: App.Reply, receipt: Receipt) {
     let outcome = try await perform(.submit([command], withReceipt: true))
     guard let receipt = outcome.receipt else { throw ClientFailure.unknown }
     return (try outcome.value(or: App.Failure.self), receipt)
@@ -134,11 +161,12 @@ public final class ApplicationClient<App: ReplicatedApplication>: Sendable {
 
   /// The value of a row.
   ///
-  /// By default it is the latest one: it includes every command that any client has seen executed. With
-  /// `provedAfter` it is from a certified state at or after that block, and the call waits for one.
-  public func read<Value>(_ row: Row<Value>, provedAfter block: SequenceNumber? = nil) async throws
-    -> Value?
-  {
+  /// By default it is the latest one: it includes every command that any client has seen executed.
+  /// With `provedAfter` it is from a certified state at or after that block, and the call waits for
+  /// one.
+  public func read<Value>(
+    _ row: Row<Value>, provedAfter block: SequenceNumber? = nil
+  ) async throws -> Value? {
     let value: [UInt8]?
     if block == nil {
       switch try await perform(.read(row)).results.first {
@@ -155,39 +183,41 @@ public final class ApplicationClient<App: ReplicatedApplication>: Sendable {
     }
   }
 
-  /// The first rows of a range: at least one if there is any, and otherwise up to `limit` and 64 KiB.
-  /// None is left out.
+  /// The first rows of a range: at least one if there is any, and otherwise up to `limit` and 64
+  /// KiB. None is left out.
   public func read<Key, Value>(
     _ rows: Rows<Key, Value>, limit: Int = .max, provedAfter block: SequenceNumber? = nil
   ) async throws -> RowBatch<Key, Value> {
     try await perform(.read(rows.range, limit: limit, provedAfter: block)).rows(of: rows)
   }
 
-  /// All rows of a range, fetched in batches as they are needed. Each batch may come from a later state.
-  public func rows<Key, Value>(_ rows: Rows<Key, Value>, provedAfter block: SequenceNumber? = nil)
-    -> RowSequence<Key, Value>
-  {
+  /// All rows of a range, fetched in batches as they are needed. Each batch may come from a later
+  /// state.
+  public func rows<Key, Value>(
+    _ rows: Rows<Key, Value>, provedAfter block: SequenceNumber? = nil
+  ) -> RowSequence<Key, Value> {
     RowSequence(of: rows) { [self] in try await read($0, provedAfter: block) }
   }
 
   /// The application's answer to a query, from a state as for `read`.
-  public func ask(_ query: App.Query, provedAfter block: SequenceNumber? = nil) async throws
-    -> App.Answer
-  {
+  public func ask(
+    _ query: App.Query, provedAfter block: SequenceNumber? = nil
+  ) async throws -> App.Answer {
     try await perform(.ask(query, provedAfter: block)).value(or: App.Failure.self)
   }
 
   // MARK: Proofs
 
-  /// A proof of a public row's value, or of its absence. It includes every command that any client has seen executed.
+  /// A proof of a public row's value, or of its absence. It includes every command that any client
+  /// has seen executed.
   public func prove<Value>(_ row: Row<Value>) async throws -> RowProof {
     try await prove(row.range, limit: 1)
   }
 
   /// The same for the first rows of a range, as many as `read` would return.
-  public func prove<Key, Value>(_ rows: Rows<Key, Value>, limit: Int = .max) async throws
-    -> RowProof
-  {
+  public func prove<Key, Value>(
+    _ rows: Rows<Key, Value>, limit: Int = .max
+  ) async throws -> RowProof {
     try await prove(rows.range, limit: limit)
   }
 
@@ -224,7 +254,8 @@ public final class ApplicationClient<App: ReplicatedApplication>: Sendable {
     }
   }
 
-  /// The next certified events, which may be none. With nil, an empty batch after the latest of them.
+  /// The next certified events, which may be none. With nil, an empty batch after the latest of
+  /// them.
   public func eventBatch(after cursor: EventCursor?) async throws -> EventBatch<App.Event> {
     try await perform(ClientCall(.read(.events(after: cursor), provedAfter: cursor?.block ?? 0)))
       .value(or: Never.self)

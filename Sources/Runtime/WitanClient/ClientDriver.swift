@@ -5,9 +5,10 @@ import Witan
 final class ClientDriver: @unchecked Sendable {
   // Unchecked: used only on the loop's thread once that runs.
 
-  typealias Caller = CheckedContinuation<Result<CallOutcome, ClientFailure>, Never>
+  typealias Caller = CheckedContinuation<Result<CallOutcome, any Error>, Never>
 
-  let key: PublicKey
+  private let secret: ClientKey
+  var key: PublicKey { secret.signer.publicKey }
   /// For other threads.
   let members: Mutex<Membership>
   private let lastTag = Atomic<UInt64>(0)
@@ -16,9 +17,9 @@ final class ClientDriver: @unchecked Sendable {
   private var callers: [UInt64: Caller] = [:]
   private var alarm: (due: Micros, timer: UInt64)?
 
-  init(_ engine: ClientEngine, of key: PublicKey, over link: ClientLink) {
+  init(_ engine: ClientEngine, of secret: ClientKey, over link: ClientLink) {
     self.engine = engine
-    self.key = key
+    self.secret = secret
     self.link = link
     members = Mutex(engine.members)
   }
@@ -47,6 +48,7 @@ final class ClientDriver: @unchecked Sendable {
 
   private func performActions() {
     let open = callers.count
+    if let error = secret.takeError() { endAllCalls(with: error) }
     while let action = engine.next() { perform(action) }
     if callers.count < open { link.share(engine.session.light) }
     // An early alarm finds nothing to do, and is set again.
@@ -59,13 +61,30 @@ final class ClientDriver: @unchecked Sendable {
     alarm = (due, timer)
   }
 
+  /// The calls share requests, so none of them can continue without a signature.
+  private func endAllCalls(with error: any Error) {
+    // The latest first: otherwise the engine would go on to sign them.
+    for tag in engine.tags.reversed() {
+      callers.removeValue(forKey: tag)?.resume(returning: .failure(error))
+      engine.handle(.cancel(tag: tag), at: SystemClock.now)
+    }
+    _ = secret.takeError()
+    while let action = engine.next() {
+      switch action {
+      case .broadcast, .send: break
+      default: perform(action)
+      }
+    }
+  }
+
   private func perform(_ action: ClientEngine.Action) {
     switch action {
     case .broadcast(let call, let excepted):
       // The link may know later members than the engine. Their answers make it follow.
       send(call, to: link.members.members.map(\.id).filter { !excepted.contains($0) })
     case .send(let call, let replica): send(call, to: [replica])
-    case .finished(let tag, let result): callers.removeValue(forKey: tag)?.resume(returning: result)
+    case .finished(let tag, let result):
+      callers.removeValue(forKey: tag)?.resume(returning: result.mapError { $0 })
     case .enteredEpoch(_, let next):
       members.withLock { $0 = next }
       link.share(engine.session.light)

@@ -18,6 +18,7 @@ final class ClientLink: @unchecked Sendable {
   /// latest question.
   private var unsent: [ReplicaID: [PublicKey?: [UInt64: [UInt8]]]] = [:]
   private var inquiries: [UInt64: Inquiry] = [:]
+  private var relays: [Digest: RelayedRequest] = [:]
   private var lastInquiry: UInt64 = 0
   /// The number of signatures that each replica may still have checked. A correct one needs about
   /// two for each call.
@@ -31,11 +32,11 @@ final class ClientLink: @unchecked Sendable {
   }
 
   init(
-    for session: ClientSession, at peers: [ReplicaID: Address],
+    from light: LightClient, among members: Membership, at peers: [ReplicaID: Address],
     log: @escaping LogFunction
   ) throws(Diagnostic) {
-    members = session.members
-    light = session.light
+    self.members = members
+    self.light = light
     self.log = log
     loop = try EventLoop()
     connections = Connections(on: loop)
@@ -57,6 +58,7 @@ final class ClientLink: @unchecked Sendable {
       case .disconnected(let id, _):
         for driver in drivers.values { driver.handle(.disconnected(id)) }
       case .connected(let id):
+        for relay in relays.values { replicas.send(relay.frame, to: id, .client) }
         // Otherwise the calls would wait for their next retransmission.
         for (key, frames) in unsent.removeValue(forKey: id) ?? [:] {
           for (lane, frame) in frames { send(frame, to: id, for: key, lane: lane) }
@@ -95,9 +97,10 @@ final class ClientLink: @unchecked Sendable {
 
   private func receive(_ frame: [UInt8], from replica: ReplicaID) {
     guard !NodeQuestion.isQuestion(frame) else { return receive(answer: frame, of: replica) }
-    // Invalid frames are ignored: other replicas answer, too. A frame in another member's name would
-    // make a session give up on that member.
+    // Invalid frames are ignored: other replicas answer, too. A frame in another member's name
+    // would make a session give up on that member.
     if frame.first == StatementKind.reply.rawValue, let reply = try? Reply(decoding: frame) {
+      if reply.signer == replica { receive(relayed: reply) }
       // A faulty leader can make correct replicas refuse many old requests: that costs no credit.
       guard reply.signer == replica, let driver = drivers[reply.body.client], driver.awaits(reply)
       else { return }
@@ -124,8 +127,13 @@ final class ClientLink: @unchecked Sendable {
 
   private func receive(lineage frame: [UInt8]) {
     light.timeOfDay = SystemClock.timeOfDay
+    let known = light.epoch
     try? light.follow(Answer(decoding: frame).body.lineage)
     share(light)
+    if light.epoch > known {
+      for digest in relays.keys { relays[digest]?.forgetReplies() }
+      for relay in relays.values { broadcast(relay.frame) }
+    }
     for driver in drivers.values { driver.catchUp() }
   }
 
@@ -133,6 +141,60 @@ final class ClientLink: @unchecked Sendable {
     guard let left = credit[replica], left > 0 else { return false }
     credit[replica] = left - 1
     return true
+  }
+
+  // MARK: Requests that others have signed
+
+  /// Sends a request to all members, and gathers their replies for some time at most.
+  func relay(
+    _ request: Request, within time: Micros, _ end: @escaping (RequestRelay.Result) -> Void
+  ) {
+    let digest = request.digest
+    guard relays[digest] == nil else {
+      relays[digest]?.callers.append(end)
+      return
+    }
+    var relay = RelayedRequest(request, for: end)
+    relay.timers = [loop.after(time) { [weak self] in self?.endRelay(of: digest) }]
+    relays[digest] = relay
+    broadcast(relay.frame)
+  }
+
+  private func broadcast(_ frame: [UInt8]) {
+    for member in members.members { replicas.send(frame, to: member.id, .client) }
+  }
+
+  private func receive(relayed reply: Reply) {
+    let digest = reply.body.request
+    guard relays[digest]?.takeCredit(of: reply.signer) == true else { return }
+    guard reply.statement.epoch <= light.epoch else {
+      return send(lineageQuery, to: reply.signer, for: PublicKey())
+    }
+    guard reply.statement.epoch == light.epoch, (try? light.verifier.verify(reply)) != nil else {
+      return
+    }
+    switch relays[digest]?.add(reply, among: members) {
+    case .complete: endRelay(of: digest)
+    case .refused:
+      // The caller may need the last replies, if a faulty member is among the first.
+      let timer = loop.after(.milliseconds(300)) { [weak self] in self?.endRelay(of: digest) }
+      relays[digest]?.timers.append(timer)
+    case .open, nil: break
+    }
+  }
+
+  private func endRelay(of digest: Digest) {
+    guard let relay = relays.removeValue(forKey: digest) else { return }
+    for timer in relay.timers { loop.cancel(timer) }
+    let result = relay.result(among: members, lineage: light.lineage)
+    // The members may have changed, and a former one replies nothing.
+    if case .replies(let few, _) = result,
+      !members.quorum.isReached(by: members.power(of: few.map(\.signer)))
+    {
+      let query = lineageQuery
+      for member in members.members { send(query, to: member.id, for: PublicKey()) }
+    }
+    for end in relay.callers { end(result) }
   }
 
   // MARK: Questions to nodes
@@ -164,7 +226,7 @@ final class ClientLink: @unchecked Sendable {
   private func receive(answer frame: [UInt8], of replica: ReplicaID) {
     // Parsing a frame of many small values would delay all replies.
     guard inquiries.values.contains(where: { !$0.answered.contains(replica) }),
-      frame.count(where: { $0 == UInt8(ascii: ",") }) < members.count + 64,
+      frame.count(where: { $0 == UInt8(ascii: ",") }) < 3 * members.count + 64,
       let json = try? JSON(parsing: String(decoding: frame, as: UTF8.self)),
       let number = json["id"]?.unsigned, let inquiry = inquiries[number],
       !inquiry.answered.contains(replica), let result = json["result"], result != .null

@@ -6,8 +6,8 @@ public typealias NetworkParameters = Parameters
 extension Genesis {
   /// A network that starts now. Its members have equal voting power, and the IDs 0, 1, 2, ….
   ///
-  /// Create it once, and give `encoded` to all nodes and clients. 3f + 1 members tolerate f faulty ones.
-  /// It begins with the application's latest revision.
+  /// Create it once, and give `encoded` to all nodes and clients. 3f + 1 members tolerate f faulty
+  /// ones. It begins with the application's latest revision.
   public init<App: ReplicatedApplication>(
     name: String, members keys: [PublicKey], running application: App,
     administrators: [PublicKey] = [], clients: [PublicKey]? = nil,

@@ -1,11 +1,11 @@
 import Witan
 
-/// An event of a simulation or a node, as a row of a table: 48 bytes without references, so that millions
-/// can be copied, filtered and stored.
+/// An event of a simulation or a node, as a row of a table: 48 bytes without references, so that
+/// millions can be copied, filtered and stored.
 ///
-/// The meaning of `value`, `detail` and `extra` depends on the kind: see ``EventKind/layout``. For the
-/// events of a cluster, use the typed ``content`` instead. Longer data, such as the members of a
-/// committee, is split over several events.
+/// The meaning of `value`, `detail` and `extra` depends on the kind: see ``EventKind/layout``. For
+/// the events of a cluster, use the typed ``content`` instead. Longer data, such as the members of
+/// a committee, is split over several events.
 @frozen
 public struct Event: Hashable, Sendable {
   /// The time since the start.
@@ -56,7 +56,8 @@ public struct Event: Hashable, Sendable {
   @inlinable
   public static var noSlot: UInt32 { .max }
 
-  /// `extra` for the kinds that count something. It is limited, so that sums over a hostile file can't overflow.
+  /// `extra` for the kinds that count something. It is limited, so that sums over a hostile file
+  /// can't overflow.
   @inlinable
   public var count: Int { Int(UInt32(clamping: extra)) }
 }

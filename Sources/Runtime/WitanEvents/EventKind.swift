@@ -186,7 +186,7 @@ extension EventKind {
     Layout("L2_BLOCK_HASH", value: "bytes", detail: "part"),
   ]
 
-  /// Indexed by raw value less 64. `Documentation/Reference/Replicas.md` explains the columns.
+  /// Indexed by raw value less 64. `Documentation/Studies/Experiments.md` explains the columns.
   private static let layoutsOfReplicas: [Layout] = [
     Layout("NETWORK_BEGAN", value: "power_of_one_vote", extra: "window"),
     Layout("MACHINE_PRESENT", detail: "byzantine"),

@@ -20,8 +20,9 @@ extension Micros {
 }
 
 extension ValueKind where Value == Micros {
-  package static func duration(_ range: ClosedRange<Micros> = 0...Micros.longestGiven) -> ValueKind
-  {
+  package static func duration(
+    _ range: ClosedRange<Micros> = 0...Micros.longestGiven
+  ) -> ValueKind {
     ValueKind(
       placeholder: "TIME",
       parse: { (text) throws(Diagnostic) in

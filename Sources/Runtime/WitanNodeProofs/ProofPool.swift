@@ -21,8 +21,8 @@ public final class ProofPool: Adjudicator {
     /// Threads in this process. Only for trusted claims, since a claim may crash the solver.
     case none
 
-    /// Worker processes of this executable, by default with its own Z3 library. If `isTested`, they give no
-    /// ruling unless they have loaded that library, and it passes the `SolverSelfTest`.
+    /// Worker processes of this executable, by default with its own Z3 library. If `isTested`, they
+    /// give no ruling unless they have loaded that library, and it passes the `SolverSelfTest`.
     public static func workers(library: String? = nil, isTested: Bool = false) -> Self {
       let loaded = library ?? witan_solver_library().map { String(cString: $0) }
       let variables = [
@@ -83,8 +83,9 @@ public final class ProofPool: Adjudicator {
   /// The current worker processes.
   var workers: [Int32] { lanes.compactMap(\.worker) }
 
-  /// Judges claims in the background, without the cache, and calls `completion` on a thread of the pool.
-  /// Offers have a quarter of the time limit. When the pool is released, unfinished claims are rejected.
+  /// Judges claims in the background, without the cache, and calls `completion` on a thread of the
+  /// pool. Offers have a quarter of the time limit. When the pool is released, unfinished claims
+  /// are rejected.
   public func judge(
     _ claims: [Claim], isOffer: Bool = false,
     then completion: @escaping @Sendable ([MeasuredRuling]) -> Void
@@ -135,6 +136,6 @@ extension MeasuredRuling {
   /// Whether the claim was judged within the time limit of offers.
   package func wasQuick(for claim: Claim) -> Bool {
     let limit = ProofWorker.Limit.processorSeconds(for: claim, isOffer: true)
-    return wall > .zero && wall <= .seconds(UInt64(limit))
+    return wallTime > .zero && wallTime <= .seconds(UInt64(limit))
   }
 }

@@ -11,7 +11,8 @@ import WitanProofs
 /// A process that judges untrusted claims: it reads claims from a socket and writes rulings to it,
 /// and can do nothing else.
 enum ProofWorker {
-  /// The variable of the environment that asks for the self-test. It names the library, or is empty for any.
+  /// The variable of the environment that asks for the self-test. It names the library, or is empty
+  /// for any.
   static let solverVariable = "WITAN_WORKER_SOLVER"
 
   /// A claim that every working solver proves.
@@ -38,7 +39,6 @@ enum ProofWorker {
 
   /// Serves the socket on standard input until it is closed.
   static func serve() -> Never {
-
     let socket = witan_take_standard_input()
     // Each solver context begins by filling two tables of 8 MiB. If their memory were returned to
     // the kernel, mapping and zeroing it again would take several times as long.
@@ -97,5 +97,4 @@ enum ProofWorker {
     }
     witan_exit(0)
   }
-
 }

@@ -26,7 +26,7 @@ struct WorkerQuestion: Canonical, Sendable {
 
   func answer(by judge: inout PreparedJudge) -> MeasuredRuling {
     let start = SystemClock.uptime
-    return MeasuredRuling(judge.ruling(on: claim), wall: Duration(SystemClock.uptime - start))
+    return MeasuredRuling(judge.ruling(on: claim), wallTime: Duration(SystemClock.uptime - start))
   }
 }
 
@@ -81,9 +81,9 @@ enum WorkerFrame {
   }
 
   /// Receives a value's bytes. Calls `isWorthWaiting` after each ten seconds of silence.
-  static func receive(from socket: Int32, while isWorthWaiting: (() -> Bool)? = nil) throws(Failure)
-    -> [UInt8]
-  {
+  static func receive(
+    from socket: Int32, while isWorthWaiting: (() -> Bool)? = nil
+  ) throws(Failure) -> [UInt8] {
     let head = try read(4, from: socket, while: isWorthWaiting)
     let count = head.enumerated().reduce(0) { $0 | Int($1.element) << (8 * $1.offset) }
     guard count <= limit else { throw .closed }
@@ -105,5 +105,4 @@ enum WorkerFrame {
     guard received == count else { throw .closed }
     return bytes
   }
-
 }

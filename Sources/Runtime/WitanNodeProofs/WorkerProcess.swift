@@ -52,8 +52,8 @@ struct WorkerProcess: ~Copyable {
 
   mutating func ask(_ question: WorkerQuestion) -> Outcome {
     let seconds = ProofWorker.Limit.processorSeconds(for: question.claim, isOffer: question.isOffer)
-    // A busy machine says nothing about a claim, so only processor time counts. The worker limits that
-    // itself; this is for one that hangs, or never gets as far.
+    // A busy machine says nothing about a claim, so only processor time counts. The worker limits
+    // that itself; this is for one that hangs, or never gets as far.
     var used = SystemClock.processorTime(of: id)
     let limit = used + .seconds(10 + UInt64(seconds))
     do throws(WorkerFrame.Failure) {

@@ -36,9 +36,9 @@ final class WorkerSolver: NodeSolver {
 }
 
 extension Claim: JudgedByWorkers {
-  package static func makeSolver(for configuration: NodeConfiguration) throws(Diagnostic)
-    -> any NodeSolver
-  {
+  package static func makeSolver(
+    for configuration: NodeConfiguration
+  ) throws(Diagnostic) -> any NodeSolver {
     try WorkerSolver(for: configuration)
   }
 }

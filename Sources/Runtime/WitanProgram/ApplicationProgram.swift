@@ -1,13 +1,14 @@
 import Witan
 import WitanText
 
-/// An application that is its own program, with the commands `keygen`, `cluster`, `node`, `network` and `client`.
+/// An application that is its own program, with the commands `keygen`, `cluster`, `node`, `network`
+/// and `client`.
 ///
 /// Adopt it, and mark the type or the extension with `@main`.
-/// See `Documentation/Build/Programs.md`.
+/// See `Documentation/Build/Applications.md`.
 public protocol ApplicationProgram: ReplicatedApplication {
-  /// Creates the application of a network. The genesis names the `owner`, which has only the rights that the
-  /// application gives it.
+  /// Creates the application of a network. The genesis names the `owner`, which has only the rights
+  /// that the application gives it.
   init(owner: PublicKey)
 
   /// Further commands of the program. By default there are none.
@@ -38,7 +39,8 @@ extension ApplicationProgram {
   }
 }
 
-/// A network of an ``ApplicationProgram``. The application's data in the genesis is the owner's key.
+/// A network of an ``ApplicationProgram``. The application's data in the genesis is the owner's
+/// key.
 private struct OwnedNetwork<App: ApplicationProgram>: NetworkOptions, NodeApplication {
   var owner: String?
 
@@ -58,6 +60,10 @@ private struct OwnedNetwork<App: ApplicationProgram>: NetworkOptions, NodeApplic
       throw Diagnostic("the genesis names no owner", remedy: "create it with witan network create")
     }
     return App(owner: owner)
+  }
+
+  static func founding(of genesis: Genesis) -> JSON {
+    ["owner": .string(Hex.encode(genesis.applicationData))]
   }
 
   func genesis(from draft: GenesisDraft) throws -> Genesis {

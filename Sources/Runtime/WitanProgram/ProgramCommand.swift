@@ -9,15 +9,16 @@ import WitanText
 /// }
 /// ```
 ///
-/// It gets help, and the options with which `client` names a network and a key. Its result is printed as JSON, unless
-/// it is `Done`. Throw a `Diagnostic` for a wrong argument.
+/// It gets help, and the options with which `client` names a network and a key. Its result is
+/// printed as JSON, unless it is `Done`. Throw a `Diagnostic` for a wrong argument.
 public struct ProgramCommand<App: ReplicatedApplication>: Sendable {
   private let name: String
   private let summary: String
   private let arguments: KeyValuePairs<String, String>
   private let run: @Sendable ([String], ApplicationClient<App>) async throws -> JSON?
 
-  /// `arguments` are the names and meanings of the words after the command. `run` gets exactly one for each.
+  /// `arguments` are the names and meanings of the words after the command. `run` gets exactly one
+  /// for each.
   public init<Result: Encodable & Sendable>(
     _ name: String, _ summary: String, arguments: KeyValuePairs<String, String> = [:],
     run: @escaping @Sendable ([String], ApplicationClient<App>) async throws -> Result

@@ -42,7 +42,9 @@ package final class Service: Sendable {
     package var methods: [RPCMethod] = []
     package var routes: [Route] = []
     /// Answers calls of other methods; returns nil if it doesn't know them either.
-    package var fallback: (@Sendable (JSONRPC.Call) throws -> JSON?)?
+    package var fallback: (@Sendable (JSONRPC.Call, _ hasToken: Bool) throws -> JSON?)?
+    /// Whether there are only routes, which any site may call under any name.
+    var isPublic = false
 
     package init() {}
   }
@@ -56,6 +58,7 @@ package final class Service: Sendable {
   /// Large requests and answers, and slow calls, use the rate, too.
   private static let bytesPerPoint = 256
   private static let microsPerPoint = 10
+  private static let senderLimit = 4_096
 
   package init(_ offer: Offer, _ configuration: ServiceConfiguration) {
     var offer = offer
@@ -64,8 +67,11 @@ package final class Service: Sendable {
       "methods": .array(offer.methods.map(\.description)),
     ]
     offer.methods.append(
-      RPCMethod("rpc.discover", "This description.", returns: .any, cost: .high) { _ in document })
-    offer.routes.append(Route("GET", "/openrpc.json", cost: .high) { _ in .json(document) })
+      RPCMethod("rpc.discover", "This description.", returns: .any, cost: .high, needsToken: false)
+      { _ in document })
+    if !offer.isPublic {
+      offer.routes.append(Route("GET", "/openrpc.json", cost: .high) { _ in .json(document) })
+    }
     self.offer = offer
     self.configuration = configuration
     methods = Dictionary(offer.methods.map { ($0.name, $0) }) { first, _ in first }
@@ -81,10 +87,10 @@ package final class Service: Sendable {
   /// Looks at a request before its body is read. Returns the most bytes that the body may have.
   func admit(_ request: HTTPRequest) throws(HTTPResponse) -> Int {
     // A hostile page can make its own name resolve to this machine.
-    if let host = request.host, !isKnown(host) {
+    if !offer.isPublic, let host = request.host, !isKnown(host) {
       throw .text("unknown host; open the service by its address, or add --http-hosts", status: 403)
     }
-    if isForeign(request) {
+    if !offer.isPublic, isForeign(request) {
       throw .text("pages of other sites can't call this service; see --cors", status: 403)
     }
     let route = route(of: request)
@@ -99,7 +105,7 @@ package final class Service: Sendable {
     if let route, route.needsToken, let objection = objection(to: request) {
       throw shared(.text(objection, status: 401).with("WWW-Authenticate", "Bearer"), request)
     }
-    let limit = route?.bodyLimit ?? rpc.bodyLimit
+    let limit = route?.bodyLimit ?? (offer.isPublic ? 0 : rpc.bodyLimit)
     guard request.length <= limit else {
       throw shared(.text("the body may have \(Human.bytes(limit)) at most", status: 413), request)
     }
@@ -121,7 +127,7 @@ package final class Service: Sendable {
       || configuration.origins.contains { $0.hasSuffix("://\(host)") }
   }
 
-  /// The reason why the sender may not change state, or nil if it may.
+  /// The reason why the sender isn't taken for the operator, or nil if it is.
   private func objection(to request: HTTPRequest) -> String? {
     guard let token = configuration.token else {
       return "this needs a token, and the service has none; start it with --token-file"
@@ -136,18 +142,30 @@ package final class Service: Sendable {
 
   /// Returns false if the sender has used up its rate. The last call may overdraw it.
   private func spend(_ points: Int, of request: HTTPRequest) -> Bool {
-    let now = SystemClock.uptime
-    let rate = Double(max(1, configuration.rate))
-    return allowances.withLock { allowances in
-      if allowances.count >= 4_096, allowances[request.sender] == nil {
-        allowances = allowances.filter { !$0.value.isWhole(at: now) }
-        guard allowances.count < 4_096 else { return false }
-      }
-      var allowance = allowances[request.sender] ?? Allowance(burst: rate, perSecond: rate)
-      defer { allowances[request.sender] = allowance }
+    withAllowance(of: request) { allowance, now in
       guard allowance.take(at: now) else { return false }
       _ = allowance.charge(points - 1, at: now)
       return true
+    }
+  }
+
+  /// Charges for work that is done, also a sender that is in debt already.
+  private func charge(_ points: Int, to request: HTTPRequest) {
+    if points > 0 { _ = withAllowance(of: request) { $0.charge(points, at: $1) } }
+  }
+
+  private func withAllowance<Value: Sendable>(
+    of request: HTTPRequest, _ body: (inout Allowance, Micros) -> Value
+  ) -> Value {
+    let rate = Double(max(1, configuration.rate))
+    return allowances.withLock { allowances in
+      let now = SystemClock.uptime
+      if allowances.count >= Self.senderLimit, allowances[request.sender] == nil {
+        let debtors = allowances.filter { !$0.value.isWhole(at: now) }.prefix(Self.senderLimit / 2)
+        allowances = Dictionary(uniqueKeysWithValues: Array(debtors))
+      }
+      return body(
+        &allowances[request.sender, default: Allowance(burst: rate, perSecond: rate)], now)
     }
   }
 
@@ -157,6 +175,7 @@ package final class Service: Sendable {
 
   /// Lets a listed site read the response.
   private func shared(_ response: HTTPResponse, _ request: HTTPRequest) -> HTTPResponse {
+    if offer.isPublic { return response.with("Access-Control-Allow-Origin", "*") }
     guard let origin = request.origin, configuration.origins.contains(origin) else {
       return response
     }
@@ -169,12 +188,12 @@ package final class Service: Sendable {
   }
 
   private func response(to request: HTTPRequest) -> HTTPResponse {
-    if request.method == "POST", request.path == "/" { return answer(request) }
-    if let route = route(of: request) {
-      do { return try route.handler(request) } catch {
-        return .text("\(error)", status: (error as? Diagnostic)?.cause == .environment ? 503 : 400)
-      }
+    if let route = route(of: request) { return response(to: request, by: route) }
+    if offer.isPublic, request.method != "OPTIONS" {
+      let paths = offer.routes.map { "\($0.method) \($0.path)" }
+      return .text("this gateway serves \(paths.listed(by: "and"))", status: 404)
     }
+    if request.method == "POST", request.path == "/" { return answer(request) }
     switch request.method {
     case "GET", "HEAD": return Self.asset(request.path) ?? .text("not found", status: 404)
     case "OPTIONS":
@@ -185,13 +204,31 @@ package final class Service: Sendable {
     }
   }
 
+  private func response(to request: HTTPRequest, by route: Route) -> HTTPResponse {
+    let began = SystemClock.threadTime
+    let response: HTTPResponse
+    do { response = try route.handler(request) } catch {
+      response =
+        error as? HTTPResponse
+        ?? .text("\(error)", status: (error as? Diagnostic)?.cause == .environment ? 503 : 400)
+    }
+    guard offer.isPublic, case .bytes(let bytes) = response.body else { return response }
+    let unannounced = max(0, request.body.count - request.length)
+    let time = Int((SystemClock.threadTime - began).rawValue)
+    charge(
+      (bytes.count + unannounced) / Self.bytesPerPoint + time / Self.microsPerPoint, to: request)
+    return response
+  }
+
   private func answer(_ request: HTTPRequest) -> HTTPResponse {
     // A body in chunks hasn't announced its size.
-    if request.length == 0 { _ = spend(request.body.count / Self.bytesPerPoint, of: request) }
+    if request.length == 0 { charge(request.body.count / Self.bytesPerPoint, to: request) }
     let answer = rpc.answer(request.body) { (call) throws(RPCFailure) in
       let method = methods[call.method]
       guard spend((method?.cost ?? .medium).rawValue, of: request) else { throw .overRate }
-      guard let method else { return try answerUnknown(call) }
+      guard let method else {
+        return try answerUnknown(call, hasToken: objection(to: request) == nil)
+      }
       if method.needsToken, let objection = objection(to: request) {
         throw .unauthorised(objection)
       }
@@ -201,20 +238,20 @@ package final class Service: Sendable {
       defer {
         let spent = Int((SystemClock.threadTime - began).rawValue)
         let points = spent / Self.microsPerPoint - method.cost.rawValue
-        if points > 0 { _ = spend(min(points, configuration.rate), of: request) }
+        charge(min(points, configuration.rate), to: request)
       }
       return try method.call(call.parameters)
     }
     if let size = answer?.count, size > 4 * Self.bytesPerPoint {
-      _ = spend(size / Self.bytesPerPoint, of: request)
+      charge(size / Self.bytesPerPoint, to: request)
     }
     return HTTPResponse(
       .bytes(answer ?? []), type: "application/json", status: answer == nil ? 204 : 200)
   }
 
-  private func answerUnknown(_ call: JSONRPC.Call) throws(RPCFailure) -> JSON {
+  private func answerUnknown(_ call: JSONRPC.Call, hasToken: Bool) throws(RPCFailure) -> JSON {
     try RPCFailure.catching {
-      if let answer = try offer.fallback?(call) { return answer }
+      if let answer = try offer.fallback?(call, hasToken) { return answer }
       throw RPCFailure.unknown(call.method, among: offer.methods.map(\.name))
     }
   }

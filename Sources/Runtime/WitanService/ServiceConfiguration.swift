@@ -5,11 +5,13 @@ import WitanNode
 public struct ServiceConfiguration: Sendable {
   /// The service has no TLS. To reach it from other machines, use a tunnel or a reverse proxy.
   public var address: Address
-  /// The bearer token for methods that change state. Without one, a node refuses them.
+  /// The bearer token of the operator. Other callers get only metrics, health, and the methods that
+  /// the application has made public.
   public var token: String?
   /// The origins of other sites whose pages may call the service, like `https://example.org`.
   public var origins: [String] = []
-  /// Further names by which the service may be called, like `node1.example.org`. Addresses always work.
+  /// Further names by which the service may be called, like `node1.example.org`. Addresses always
+  /// work.
   public var hosts: [String] = []
   /// The cost that one machine may cause per second. A call costs 1, 50 or 500.
   public var rate = 100_000

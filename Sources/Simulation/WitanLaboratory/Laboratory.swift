@@ -3,16 +3,19 @@ import WitanProgram
 import WitanReport
 import WitanSimulation
 
-/// What a program adds to the commands that simulate and study runs. They know no application themselves.
+/// What a program adds to the commands that simulate and study runs. They know no application
+/// themselves.
 package struct Laboratory: Sendable {
   /// The application of `witan simulate` unless another is named. Its requests contain claims.
   package struct ClaimApplication: Sendable {
     let simulated: SimulatedApplication
-    /// A row for each member with what it has earned and lost; nil for a run of another application.
+    /// A row for each member with what it has earned and lost; nil for a run of another
+    /// application.
     package let rewards: @Sendable (Run) -> [[Fact]]?
 
-    package init(_ simulated: SimulatedApplication, rewards: @escaping @Sendable (Run) -> [[Fact]]?)
-    {
+    package init(
+      _ simulated: SimulatedApplication, rewards: @escaping @Sendable (Run) -> [[Fact]]?
+    ) {
       self.simulated = simulated
       self.rewards = rewards
     }

@@ -3,7 +3,8 @@ import WitanProgram
 import WitanReport
 import WitanText
 
-/// A command that simulates, as experiments and the dashboard use it. Its options are their settings.
+/// A command that simulates, as experiments and the dashboard use it. Its options are their
+/// settings.
 package protocol Simulator: Sendable {
   associatedtype Options: Sendable
   /// Settings by the title of their preset.
@@ -17,7 +18,8 @@ package protocol Simulator: Sendable {
   var parameters: [Parameter<Options>] { get }
   /// Whether an experiment may name slashing models.
   var hasSlashingModels: Bool { get }
-  /// Makes the dashboard's report from the command's JSON. Nil if the command records events instead.
+  /// Makes the dashboard's report from the command's JSON. Nil if the command records events
+  /// instead.
   var reportOfResult: (@Sendable (JSON) -> JSON?)? { get }
 
   /// Checks the options together, and returns the number of slots or blocks of the run.

@@ -10,8 +10,9 @@ extension Draw {
 
   /// Replays choices. A choice beyond its bound becomes the bound. Further choices follow from
   /// `seed`, or are zero without one.
-  public init(replaying choices: Choices, thenSeed seed: UInt64? = nil, limit: Int = recordingLimit)
-  {
+  public init(
+    replaying choices: Choices, thenSeed seed: UInt64? = nil, limit: Int = recordingLimit
+  ) {
     self.init(Tape(replaying: choices.values, seed: seed, limit: limit))
   }
 

@@ -1,5 +1,5 @@
-/// The cases of an enumeration that needn't be `CaseIterable`, from the metadata that `Mirror` uses.
-/// Its layout is part of Swift's stable ABI.
+/// The cases of an enumeration that needn't be `CaseIterable`, from the metadata that `Mirror`
+/// uses. Its layout is part of Swift's stable ABI.
 package struct EnumCases<Value> {
   private let fields: UnsafeRawPointer
   private let hasPayloads: Bool

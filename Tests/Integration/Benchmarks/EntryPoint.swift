@@ -25,6 +25,7 @@ enum EntryPoint {
       ),
       ("limits.syncs", "the syncs for which a request waits in sequence", Limits.syncs),
       ("limits.runs", "writes to a state with runs, and to a single tree", Limits.runs),
+      ("limits.followers", "the work that followers add to the members'", Limits.followers),
       ("limits.overload", "twice the load that a network can carry", Limits.overload),
       ("limits.growth", "4 to 31 real nodes", Limits.growth),
       (

@@ -26,7 +26,7 @@ enum SimulationBenchmarks {
     ) { try timeToDecide(replicas: 1_000) },
     Benchmark(
       "simulation.scale.n10000",
-      "virtual time until 10,000 nodes follow the blocks of 100 replicas, over gossip", atMost: 30
+      "virtual time until 10,000 nodes follow the blocks of 100 replicas", atMost: 30
     ) { try timeToFollow(committee: 100, nodes: 10_000) },
   ]
 
@@ -82,11 +82,10 @@ enum SimulationBenchmarks {
     return try seconds(of: &cluster) { $0.executedByAll == 1 }
   }
 
-  /// The time of the slowest block until the last node has verified it.
+  /// The time of the slowest block until the last node has executed it.
   private static func timeToFollow(committee: Int, nodes: Int, blocks: UInt64 = 3) throws -> Double
   {
     var configuration = configuration(committee)
-    configuration.gossip = .init()
     configuration.followers = nodes - committee
     var cluster = try Cluster(configuration)
     return try (1...blocks).map { block in

@@ -131,6 +131,11 @@ struct FaultyMember {
     case .decision:
       let largest = decisions.max { $0.block.footprint < $1.block.footprint } ?? decisions[0]
       return .decision(seal(kind, largest, sequence: largest.sequence))
+    case .feed:
+      var everything = Feed.Subscription(received: 0, limit: executed)
+      everything.isRepeated = true
+      return .feed(
+        seal(kind, Feed(.subscribe(everything), by: key.publicKey), view: later, sequence: 0))
     case .fetchState:
       let pages = Array(
         repeating: stable?.summary.applicationRoot ?? .zero, count: Bounds.chunkPages)

@@ -68,6 +68,24 @@ extension ProcessCluster {
     try start(4, ["--listen", "127.0.0.1:0"])
   }
 
+  /// Admits and starts a follower. It isn't one of `processes`, which are the members.
+  package func addFollower(_ index: Int, of sources: [Int]) throws -> ChildProcess {
+    // The ports of this cluster end with its members', so each follower has a host address of its own.
+    func address(_ index: Int) -> String {
+      index < folder.peers.count ? "\(self.address(of: index))" : "127.0.1.\(index):\(folder.port)"
+    }
+    let place = "r\(index)"
+    try FileManager.default.createDirectory(
+      atPath: "\(folder.path)/\(place)", withIntermediateDirectories: true)
+    try run("keygen --out \(place)/key")
+    try run("node init --data \(place)/data")
+    try run("network --cluster . add \(index) \(place)/key --follower")
+    let list = sources.map { "\($0)=\(address($0))" }.joined(separator: ",")
+    return try launch(
+      "node run --genesis genesis --key \(place)/key --data \(place)/data --replica \(index) --listen \(address(index)) --follow \(list)",
+      output: "/dev/null", errors: "\(folder.path)/\(place)/log")
+  }
+
   package func address(of index: Int) -> Address {
     Address(host: "127.0.0.1", port: UInt16(folder.port + index))
   }

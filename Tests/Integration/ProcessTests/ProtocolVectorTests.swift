@@ -71,6 +71,12 @@ struct ProtocolVectorTests {
 
     try client.follow([EpochChange(decoding: vector("change"))])
     #expect(client.epoch == 1)
+
+    #expect(
+      try Receipt(decoding: vector("receipt")).call(of: KeyValueStore.self, in: genesis).block == 1)
+    #expect(
+      try RowProof(decoding: vector("proof")).value(of: KeyValueStore.values[key], in: genesis)
+        .content == value)
   }
 
   @Test(
@@ -83,6 +89,16 @@ struct ProtocolVectorTests {
         page,
       ], executable: "/usr/bin/python3",
       log: "/dev/null")
+    process.wait()
+    #expect(process.exitCode == 0)
+  }
+
+  @Test(
+    "So does the JavaScript client",
+    .enabled(if: access("/usr/bin/node", X_OK) == 0, "there is no Node.js"))
+  func javaScript() throws {
+    let script = URL(inRepository: "Tests/Integration/Clients/vectors.mjs").path
+    let process = try ChildProcess([script, page], executable: "/usr/bin/node", log: "/dev/stderr")
     process.wait()
     #expect(process.exitCode == 0)
   }

@@ -172,16 +172,18 @@ import WitanProgram
       sources: folders.map {
         try DataFolder("\(cluster.folder.path)/\($0)").remains()
       })
-    let recovered = "\(cluster.folder.path)/recovered"
-    let successor = try DataFolder(recovered).recover(
-      succession, with: Deployment(Release<Release<Release<NoApplication>>>(), revision: 1))
-    try TextFile.write(successor.encoded, to: "\(cluster.folder.path)/genesis")
-    self.successor = successor
-    admin = try Self.connect(to: successor, in: cluster)
-    for id in members { try? wipe(id) }
-    try FileManager.default.moveItem(atPath: recovered, toPath: cluster.data(of: 4))
+    let successors = try members.map { id in
+      try DataFolder(cluster.data(of: id) + ".next").recover(
+        succession, with: Deployment(Release<Release<Release<NoApplication>>>(), revision: 1))
+    }
+    try require(Set(successors).count == 1, "the members compute different successors")
+    try TextFile.write(successors[0].encoded, to: "\(cluster.folder.path)/genesis")
+    successor = successors[0]
+    admin = try Self.connect(to: successors[0], in: cluster)
     for id in members {
-      if id != 4 { try cluster.run("node init --data r\(id)/data") }
+      try? wipe(id)
+      try FileManager.default.moveItem(
+        atPath: cluster.data(of: id) + ".next", toPath: cluster.data(of: id))
       try start(id)
     }
     load = Task { [customers, admin] in await customers.run(admin) }

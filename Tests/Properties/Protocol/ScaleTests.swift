@@ -21,4 +21,19 @@ struct ScaleTests {
       #expect(run.isDone && run.isSafe)
     }
   }
+
+  @Test(.cases(100))
+  func `P24 followers execute a block within seconds, although most of them ask no member`() {
+    property { draw in
+      var scenario = Scenario()
+      scenario.followers = draw.integer(in: 2...24)
+      scenario.quality.latency = .normal(
+        mean: draw.integer(in: 50_000...100_000), deviation: 20_000)
+      scenario.seed = 1 + draw.choice(upTo: 999_999)
+      var cluster = try Cluster(scenario.configuration)
+      cluster.approve(.restrict(true))
+      cluster.run(until: .seconds(10)) { $0.followedByAll ?? 0 > 0 }
+      #expect(cluster.followedByAll ?? 0 > 0)
+    }
+  }
 }

@@ -17,7 +17,7 @@ struct ClaimSubmission {
     ],
     options: [String](), parameters: [.operands(\.self, .file, atLeastOne: true, "claims")],
     examples: [
-      Example("witan ledger --cluster net prove theorem.smt2", "proves a claim as the owner"),
+      Example("witan ledger --cluster net prove a.smt2", "proves a claim as the owner"),
       Example("witan ledger --cluster net prove *.smt2 --key me.key", "proves several"),
     ]
   ) { paths, options, output in
@@ -110,7 +110,7 @@ struct ClaimSubmission {
       }
       guard measured.wasQuick(for: claim) else {
         throw Unfit(
-          reason: "it takes \(measured.wall), which is more than nodes allow for its budget")
+          reason: "it takes \(measured.wallTime), which is more than nodes allow for its budget")
       }
       return claim
     }

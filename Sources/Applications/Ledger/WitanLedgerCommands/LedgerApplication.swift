@@ -1,4 +1,5 @@
 import Witan
+import WitanEvents
 import WitanLedger
 import WitanLedgerNode
 import WitanNodeProofs
@@ -6,8 +7,8 @@ import WitanProgram
 import WitanProofs
 import WitanService
 
-/// The ledger on the nodes of `witan`. Each member stakes its voting power, and the owner has a million
-/// tokens.
+/// The ledger on the nodes of `witan`. Each member stakes its voting power, and the owner has a
+/// million tokens.
 package enum LedgerApplication: NodeApplication {
   /// The application's data in the genesis.
   private struct Founding: CanonicalAsCBOR {
@@ -27,13 +28,14 @@ package enum LedgerApplication: NodeApplication {
     return signed.claim.theorem
   }
 
-  package static func genesis(from draft: GenesisDraft, owner: PublicKey, term: Micros? = nil)
-    throws -> Genesis
-  {
+  package static func genesis(
+    from draft: GenesisDraft, owner: PublicKey, term: Micros? = nil
+  ) throws -> Genesis {
     var draft = draft
     // A ledger's members follow its stakes.
     draft.parameters.epochLength = draft.parameters.checkpointInterval &* 4
-    // A transition leads from one certified root to another only if roots depend on nothing but the rows.
+    // A transition leads from one certified root to another only if roots depend on nothing but the
+    // rows.
     draft.parameters.runThreshold = .max
     draft.parameters.apply(draft.settings)
     let founding = Founding(
@@ -47,6 +49,14 @@ package enum LedgerApplication: NodeApplication {
     Ledger.Rules(
       ledger(genesis.members.members, try Founding(decoding: genesis.applicationData)),
       network: Ledger.Network(genesis: genesis, scheme: .remembered(VerificationCache())))
+  }
+
+  package static func founding(of genesis: Genesis) throws -> JSON {
+    let founding = try Founding(decoding: genesis.applicationData)
+    return [
+      "owner": .string(founding.owner.hex), "start": .string(Micros(founding.start).date),
+      "term": "\(founding.term)",
+    ]
   }
 
   package static func agent(for configuration: NodeConfiguration) -> (any NodeAgent)? {

@@ -29,8 +29,8 @@ extension LedgerCommand {
         "witan ledger --cluster net attribute a.smt2 --member a --other b --other c",
         "hides the signer among the keys of three files"),
       Example(
-        "witan ledger --cluster net attribute a.smt2 --member a --other KEY --other KEY",
-        "the same with public keys"),
+        "witan ledger --cluster net attribute a.smt2 --member b --other a --other c",
+        "lets another member of that ring sign"),
     ]
   ) { options, given, output in
     try given.expect(LedgerApplication.self)

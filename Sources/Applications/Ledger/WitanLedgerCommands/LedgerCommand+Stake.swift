@@ -17,8 +17,13 @@ extension LedgerCommand {
     var id = known?.id ?? 0
     var operations = [LedgerOperation]()
     if known == nil {
-      while try await client[.validator(id)] != nil { id = ReplicaID(id.rawValue + 1) }
       let signer = Signer(try ClientOptions(key: options.subject).secret())
+      let followers = try await client.governance().followers
+      id = followers.first { $0.key == signer.publicKey }?.id ?? 0
+      let taken = followers.filter { $0.key != signer.publicKey }.map(\.id)
+      while try await client[.validator(id)] != nil || taken.contains(id) {
+        id = ReplicaID(id.rawValue + 1)
+      }
       let signed = LedgerOperation.registration(id, owner: own, chain: client.genesis.digest)
       operations = [
         .register(id, key: signer.publicKey, signature: signed.withUnsafeBytes(signer.sign))

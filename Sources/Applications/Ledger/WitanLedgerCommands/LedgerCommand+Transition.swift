@@ -25,7 +25,9 @@ extension LedgerCommand {
     ],
     examples: [
       Example("witan ledger --cluster net transition backup net/r0/data changes", "since a backup"),
-      Example("witan ledger --genesis genesis transition may june changes", "between two backups"),
+      Example(
+        "witan ledger --genesis net/genesis transition backup net/r1/data changes",
+        "without the folder of a cluster"),
     ]
   ) { folders, network, output in
     try network.expect(LedgerApplication.self)

@@ -16,7 +16,7 @@ package enum LedgerCommand {
     "ledger", .run, "pay, stake and prove claims on a ledger",
     examples: [
       Example("witan ledger --cluster net show", "prints the supply and all validators"),
-      Example("witan ledger --cluster net prove theorem.smt2", "has a network check a claim"),
+      Example("witan ledger --cluster net prove a.smt2", "has a network check a claim"),
     ],
     subcommands: [
       show, balance, transfer, stake, unstake, ClaimSubmission.command, attribute, report,
@@ -104,8 +104,8 @@ package enum LedgerCommand {
       .option("root", \.root, .hexadecimal("ROOT"), "trusted root; default: the one in the file"),
     ],
     examples: [
-      Example("witan ledger verify mine.proof --root ROOT", "checks it against a state"),
-      Example("witan ledger verify mine.proof --json", "prints its root and its record"),
+      Example("witan ledger verify changes", "checks a transition"),
+      Example("witan ledger verify changes --json", "prints the result as JSON"),
     ]
   ) { options, output in
     let bytes = try TextFile.readBytes(options.subject ?? "", limit: 1 << 30)
@@ -134,7 +134,7 @@ package enum LedgerCommand {
       name, summary, discussion: [discussion], options: Options(), parameters: parameters,
       examples: [
         Example(line, "as the cluster's owner"),
-        Example(line + " --key me.key", "from another account"),
+        Example(line + " --key net/owner.key", "names the account"),
       ]
     ) { options, given, output in
       try given.expect(LedgerApplication.self)

@@ -4,7 +4,8 @@ import WitanLedger
 import WitanProofs
 
 extension Ledger {
-  /// Records the claims, verdicts, rewards and penalties of the block that a host has just executed.
+  /// Records the claims, verdicts, rewards and penalties of the block that a host has just
+  /// executed.
   public static func record(
     _ host: Host, after execution: Execution, by node: NodeID,
     in recorder: inout ReplicaRecorder

@@ -24,7 +24,6 @@ extension ServiceHooks<Ledger.Rules> {
     let texts = low.map { "\($0.id) has an accuracy of \($0.accuracy.permille / 10) %" }
     return texts.isEmpty ? nil : texts.joined(separator: "; ")
   }
-
 }
 
 /// Methods of a node that runs the ledger. Amounts are decimal strings of tokens, because they can
@@ -66,7 +65,7 @@ extension NodeService<Ledger.Rules> {
     RPCMethod(
       "ledger_getAccount", "The balance and the next nonce of an account, with a Merkle proof.",
       [.init("address", .digest, "the account's public key"), Self.certified],
-      returns: ["balance": .text, "nonce": .count, "proof": Self.proof]
+      returns: ["balance": .text, "nonce": .count, "proof": Self.proof], needsToken: false
     ) { [self] arguments in
       let (record, proof) = try read(
         .account(PublicKey(decoding: arguments.bytes("address"))), arguments)
@@ -79,7 +78,7 @@ extension NodeService<Ledger.Rules> {
     RPCMethod(
       "ledger_getValue", "Any record of the state, or its absence, with a Merkle proof.",
       [.init("key", .encoded, "an encoded StateKey; 0x06 is the supply"), Self.certified],
-      returns: ["value": .optional(.encoded), "proof": Self.proof]
+      returns: ["value": .optional(.encoded), "proof": Self.proof], needsToken: false
     ) { [self] arguments in
       guard let key = try? StateKey(decoding: arguments.bytes("key")) else {
         throw RPCFailure.parameters("key isn't an encoded StateKey")
@@ -96,7 +95,7 @@ extension NodeService<Ledger.Rules> {
       [.init("digest", .digest, "the claim's digest")],
       returns: .optional([
         "block": .count, "submitter": .digest, "settlement": .optional(settlement),
-      ])
+      ]), needsToken: false
     ) { [self] arguments in
       let ledger = try Ledger(state: inspect { $0.application.state })
       let digest = try Digest(decoding: arguments.bytes("digest"))
@@ -124,7 +123,7 @@ extension NodeService<Ledger.Rules> {
       "ledger_getRewards",
       "The supply, and each validator's stake, rewards, penalties and accuracy.",
       returns: ["issued": .text, "rewarded": .text, "burnt": .text, "validators": [validator]],
-      cost: .high
+      cost: .high, needsToken: false
     ) { [self] _ in
       let ledger = try Ledger(state: inspect { $0.application.state })
       let supply = try ledger.supply()

@@ -3,8 +3,8 @@ import WitanLedger
 import WitanNode
 import WitanProofs
 
-/// Submits the verdicts of a ledger's node, answers roll calls, and reports the offences that it sees. Give it to
-/// `NodeConfiguration.agent`.
+/// Submits the verdicts of a ledger's node, answers roll calls, and reports the offences that it
+/// sees. Give it to `NodeConfiguration.agent`.
 public struct ValidatorAgent: NodeAgent {
   private let examiner: BlockExaminer
   private let signer: Signer
@@ -43,7 +43,8 @@ public struct ValidatorAgent: NodeAgent {
     for _ in 0..<min(64, unsettled.count) {
       let next = unsettled.removeFirst()
       if settle(next.claim, on: host, at: now) { continue }
-      // The claim crashes this solver, or takes too long. The others may need this verdict for their quorum.
+      // The claim crashes this solver, or takes too long. The others may need this verdict for
+      // their quorum.
       if now < next.expiry {
         unsettled.append(next)
       } else {

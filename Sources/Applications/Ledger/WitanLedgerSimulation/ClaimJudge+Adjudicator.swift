@@ -3,7 +3,6 @@ import WitanProofs
 import WitanSimulation
 
 extension ClaimJudge {
-
   /// The rulings are the same in all runs, so they share a cache.
   var adjudicator: CachingAdjudicator { self == .real ? Self.solver : Self.model }
 

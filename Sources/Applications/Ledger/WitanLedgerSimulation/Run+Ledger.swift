@@ -98,7 +98,8 @@ extension Run {
     }
   }
 
-  /// Each machine's outcome of a claim to settle: of a proved claim, or a made-up one if claims aren't checked.
+  /// Each machine's outcome of a claim to settle: of a proved claim, or a made-up one if claims
+  /// aren't checked.
   private mutating func outcomes(_ ledger: Ledger) -> [ClaimOutcome]? {
     guard cluster.configuration.judging != .none else {
       let outcome = ClaimOutcome(
@@ -142,7 +143,8 @@ extension Run {
       verdicts.append(verdict)
       if isFalse, let report = refutation(ofMachine: machine) { refutations.append(report) }
     }
-    // A made-up claim has no record at which verdicts could wait, and large networks would take too long.
+    // A made-up claim has no record at which verdicts could wait, and large networks would take too
+    // long.
     let isJoint = cluster.configuration.judging == .none || verdicts.count > 16
     let parts = isJoint ? [verdicts] : verdicts.map { [$0] }
     for operation in parts.map({ .settle(VerdictCertificate($0)) }) + refutations {

@@ -5,7 +5,8 @@ import WitanRollup
 import WitanService
 import WitanText
 
-/// One scenario of `witan rollup stress --cluster`: a hundred users pay new keys through all validators.
+/// One scenario of `witan rollup stress --cluster`: a hundred users pay new keys through all
+/// validators.
 final class ClusterStress {
   private let folder: ClusterFolder
   private let genesis: RollupGenesis
@@ -54,9 +55,9 @@ final class ClusterStress {
     genesis = try RollupGenesis(in: folder.genesis)
   }
 
-  private func measure(_ strain: StressCommand.Strain, _ options: StressCommand.Options) throws
-    -> [Fact]
-  {
+  private func measure(
+    _ strain: StressCommand.Strain, _ options: StressCommand.Options
+  ) throws -> [Fact] {
     defer { for (_, process) in running { process.kill() } }
     for program in try folder.nodes() + folder.validatorsAndProvers() {
       let isFaulty = strain == .invalidBlocks && program.name == "v1"
@@ -101,10 +102,11 @@ final class ClusterStress {
     return try facts(sent, pendingAfter: times[0], provenAfter: times[1])
   }
 
-  /// The rates of the chains count the time from the first transaction's submission to the last one's arrival.
-  private func facts(_ sent: Int, pendingAfter pending: Micros, provenAfter proven: Micros) throws
-    -> [Fact]
-  {
+  /// The rates of the chains count the time from the first transaction's submission to the last
+  /// one's arrival.
+  private func facts(
+    _ sent: Int, pendingAfter pending: Micros, provenAfter proven: Micros
+  ) throws -> [Fact] {
     var statuses = try clients("v").map { try $0.call("rollup_getStatus") }
     func sum(_ step: String, _ field: String) -> Double {
       statuses.reduce(0) { $0 + ($1["steps"]?[step]?[field]?.real ?? 0) }

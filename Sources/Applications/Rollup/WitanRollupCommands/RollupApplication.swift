@@ -8,6 +8,10 @@ import WitanService
 package enum RollupApplication: NodeApplication {
   package static let hooks = ServiceHooks<L1>.rollup
 
+  package static func founding(of genesis: Genesis) throws -> JSON {
+    try JSON(encoding: CBOR.decode(RollupGenesis.self, from: genesis.applicationData))
+  }
+
   package static func application(of genesis: Genesis) throws -> L1 {
     try RollupGenesis(in: genesis).contracts().application
   }

@@ -5,7 +5,8 @@ import WitanProgram
 import WitanRollup
 import WitanService
 
-/// `witan rollup send` and `status`: a user of a rollup, who trusts the first validator that answers.
+/// `witan rollup send` and `status`: a user of a rollup, who trusts the first validator that
+/// answers.
 struct RollupClient: Sendable {
   var network = ClientOptions()
   var validators: [RPCClient] = []
@@ -36,7 +37,9 @@ struct RollupClient: Sendable {
     ] + parameters("cluster", "key", "timeout"),
     examples: [
       Example("witan rollup send ada.key 25 --cluster net", "pays as the cluster's owner"),
-      Example("witan rollup send bob.key 5 --key ada.key --rpc URL", "pays through a validator"),
+      Example(
+        "witan rollup send ada.key 5 --key net/owner.key --rpc http://127.0.0.1:8700",
+        "pays through a validator"),
     ]
   ) { client, output in
     let signer = Signer(try client.network.signing().secret())
@@ -87,7 +90,7 @@ struct RollupClient: Sendable {
     ] + parameters("cluster"),
     examples: [
       Example("witan rollup status --cluster net", "asks a cluster's validators"),
-      Example("witan rollup status ada.key --rpc URL", "also prints a balance"),
+      Example("witan rollup status ada.key --rpc http://127.0.0.1:8700", "also prints a balance"),
     ]
   ) { client, output in
     let status = try client.call("rollup_getStatus")

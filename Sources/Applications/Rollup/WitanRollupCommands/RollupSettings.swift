@@ -19,9 +19,9 @@ package struct RollupSettings: Hashable, Sendable {
 
   package init() {}
 
-  package func genesis(from draft: GenesisDraft, owner: PublicKey, validators: [PublicKey]) throws
-    -> Genesis
-  {
+  package func genesis(
+    from draft: GenesisDraft, owner: PublicKey, validators: [PublicKey]
+  ) throws -> Genesis {
     guard !validators.isEmpty else {
       throw Diagnostic("--validators is missing", remedy: "give keys from witan keygen")
     }

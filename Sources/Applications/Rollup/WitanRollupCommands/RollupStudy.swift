@@ -39,9 +39,9 @@ private struct RollupSimulator: Simulator {
     return scenario.epochs * scenario.slotsPerEpoch
   }
 
-  func task(_ options: RollupOptions, seed: UInt64, of experiment: Experiment) throws -> () throws
-    -> RunFigures
-  {
+  func task(
+    _ options: RollupOptions, seed: UInt64, of experiment: Experiment
+  ) throws -> () throws -> RunFigures {
     try checkModels(of: experiment)
     var scenario = try options.scenario()
     scenario.seed = seed
@@ -92,9 +92,9 @@ private struct FernetSimulator: Simulator {
     UInt64(try options.scenario().timesteps)
   }
 
-  func task(_ options: FernetOptions, seed: UInt64, of experiment: Experiment) throws -> () throws
-    -> RunFigures
-  {
+  func task(
+    _ options: FernetOptions, seed: UInt64, of experiment: Experiment
+  ) throws -> () throws -> RunFigures {
     var scenario = try options.scenario()
     scenario.seed = seed
     return {

@@ -49,11 +49,11 @@ enum ValidatorCommands {
     ] + ServiceOptions.parameters(default: "none").map { $0.lifted(into: \.service) },
     examples: [
       Example(
-        "witan rollup validator --cluster net --key net/v0/key --http 8700",
-        "restarts a cluster's first validator"),
+        "witan rollup validator --cluster net --key v.key --listen 127.0.0.1:7708",
+        "runs a further one"),
       Example(
-        "witan rollup validator --genesis genesis --peers 0=l1:7600 --key v.key",
-        "runs one on another machine"),
+        "witan rollup validator --cluster net --key v.key --listen 0.0.0.0:7708",
+        "lets other machines reach it"),
     ]
   ) { options, network, output in
     guard network.key != nil else {
@@ -87,10 +87,10 @@ enum ValidatorCommands {
       + ServiceOptions.parameters(default: "8800").map { $0.lifted(into: \.service) },
     examples: [
       Example(
-        "witan rollup prover --cluster net --token-file token",
+        "witan rollup prover --cluster net --token-file net/token --http 8801",
         "serves the validators on this machine"),
       Example(
-        "witan rollup prover --cluster net --token-file token --http 10.0.0.9:8800",
+        "witan rollup prover --cluster net --token-file net/token --http 0.0.0.0:8801",
         "serves those on others"),
     ]
   ) { options, network, _ in
@@ -153,8 +153,8 @@ enum ValidatorCommands {
       examples: [
         Example("witan rollup \(name) v.key --cluster net", "in a cluster on this machine"),
         Example(
-          "witan rollup \(name) v.key --genesis genesis --peers 0=l1:7600\(isGoverned ? " --key owner.key" : "")",
-          "elsewhere"),
+          "witan rollup \(name) v.key --cluster net --json",
+          "prints the result as JSON"),
       ]
     ) { subject, given, output in
       try given.expect(RollupApplication.self)

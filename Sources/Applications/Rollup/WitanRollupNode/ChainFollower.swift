@@ -38,13 +38,15 @@ struct ChainFollower: Sendable {
       != nil
   }
 
-  /// Passes on the blocks after `tip` in batches. `follow` returns the new tip, which stays before an invalid block.
+  /// Passes on the blocks after `tip` in batches. `follow` returns the new tip, which stays before
+  /// an invalid block.
   func readBlocks(
     after tip: BlockNumber, upTo head: ChainHead, follow: ([PendingBlock]) -> BlockNumber
   ) async throws {
     var tip = tip
     while true {
-      // The latest states are read faster from a quorum, and older ones with a proof from one replica.
+      // The latest states are read faster from a quorum, and older ones with a proof from one
+      // replica.
       let isFar = tip.advanced(by: 9) < head.pending
       let rows =
         tip >= head.pending
@@ -55,7 +57,8 @@ struct ChainFollower: Sendable {
     }
   }
 
-  /// The saved chain, if it is intact and L1 has verified it. Otherwise all blocks are executed again.
+  /// The saved chain, if it is intact and L1 has verified it. Otherwise all blocks are executed
+  /// again.
   func restore() async throws -> PendingChain? {
     guard let saved = try storage?.load() else { return nil }
     guard let chain = try? PendingChain(genesis, scheme: scheme, saved: saved),

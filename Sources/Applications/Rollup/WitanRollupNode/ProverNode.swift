@@ -43,7 +43,7 @@ public final class ProverNode: Sendable {
       RPCMethod(
         "prover_getStatus",
         "Its last block, and the most blocks that it has had in progress at once.",
-        returns: ["pending": .count, "peak": .count]
+        returns: ["pending": .count, "peak": .count], needsToken: false
       ) {
         [self] _ in
         prover.withLock {
@@ -59,7 +59,7 @@ public final class ProverNode: Sendable {
   ) -> RPCMethod {
     RPCMethod(
       "prover_\(name)", summary, [.init("epoch", .count, "the epoch's number")] + more,
-      returns: [.encoded], needsToken: true
+      returns: [.encoded]
     ) { [self] arguments in
       do {
         let call = try call(Epoch(arguments["epoch"].unsigned ?? 0), arguments.bytes("header"))

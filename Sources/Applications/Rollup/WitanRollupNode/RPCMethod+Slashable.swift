@@ -21,7 +21,8 @@ extension RPCMethod {
       "number of epochs for rates")
     return RPCMethod(
       "node_getSlashable", "Validators that missed duties since they were last active, and why.",
-      [window], returns: ["synchedTo": synched, "validators": [validator]], cost: .high
+      [window], returns: ["synchedTo": synched, "validators": [validator]], cost: .high,
+      needsToken: false
     ) { try report($0.count("window")) }
   }
 }

@@ -37,7 +37,7 @@ extension NodeService<L1> {
     ]
     return RPCMethod(
       "rollup_getContracts", "The slasher, the number of validators and the heads of the chains.",
-      returns: result
+      returns: result, needsToken: false
     ) { [self] _ in
       let contracts = try latestContracts()
       return [
@@ -55,7 +55,7 @@ extension NodeService<L1> {
       "rollup_getStakes",
       "The stake of each address and its state: queued, active or leaving; null without a stake.",
       [.init("addresses", [.digest], "public keys of validators")],
-      returns: [.optional(["stake": .text, "state": .text])], cost: .high
+      returns: [.optional(["stake": .text, "state": .text])], cost: .high, needsToken: false
     ) { [self] arguments in
       let contracts = try latestContracts()
       let keys = (arguments["addresses"].array ?? []).compactMap {

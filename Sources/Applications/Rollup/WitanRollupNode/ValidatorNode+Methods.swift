@@ -27,7 +27,7 @@ extension ValidatorNode {
     return RPCMethod(
       "rollup_getStatus",
       "The three chains, the committee, and this validator's total time for each step.",
-      returns: result
+      returns: result, needsToken: false
     ) { [self] _ in
       let state = try synced { $0 }
       let validator = state.validator
@@ -65,7 +65,7 @@ extension ValidatorNode {
     RPCMethod(
       "rollup_getAccount", "An account's balance on the pending chain, and its next free nonce.",
       [.init("address", .digest, "the account's public key")],
-      returns: ["balance": .text, "nonce": .count]
+      returns: ["balance": .text, "nonce": .count], needsToken: false
     ) { [self] arguments in
       let key = try PublicKey(decoding: arguments.bytes("address"))
       let validator = try synced { $0.validator }
@@ -81,7 +81,7 @@ extension ValidatorNode {
       "rollup_sendTransactions",
       "Gossips signed transactions. For each, returns null, known, or the reason for refusing it.",
       [.init("transactions", [.hex(bytes: 144)], "encoded transactions")],
-      returns: [.optional(.text)]
+      returns: [.optional(.text)], needsToken: false
     ) { [self] arguments in
       .array(
         try (arguments["transactions"].array ?? []).map { text in
@@ -100,7 +100,7 @@ extension ValidatorNode {
       "rollup_getTransaction",
       "The block of a recent transaction, and its chain: pending, proven or finalised; null without a block.",
       [.init("digest", .digest, "the transaction's digest")],
-      returns: .optional(["block": .count, "chain": .text])
+      returns: .optional(["block": .count, "chain": .text]), needsToken: false
     ) { [self] arguments in
       let digest = try Digest(decoding: arguments.bytes("digest"))
       let state = try synced { $0 }

@@ -3,7 +3,8 @@ import Witan
 import WitanRollup
 import WitanService
 
-/// Runs a `RollupValidator` on this machine: gossip over TLS, a client of L1, calls to provers, and JSON-RPC.
+/// Runs a `RollupValidator` on this machine: gossip over TLS, a client of L1, calls to provers, and
+/// JSON-RPC.
 public final class ValidatorNode: Sendable {
   public struct Configuration: Sendable {
     /// The address for other validators, and the one at which they reach it, if that differs.
@@ -176,7 +177,7 @@ public final class ValidatorNode: Sendable {
     var rest = Optional(L1.stakes.all)
     while let range = rest {
       let batch = try await l1.read(range)
-      stakes = stakes + batch.rows
+      stakes += batch.rows
       rest = batch.rest
     }
     let peers = stakes.filter {

@@ -119,8 +119,8 @@ struct Mesh: Sendable {
     return lists
   }
 
-  /// Has each node with fewer than D_low working links graft others until it has D, and returns the new links.
-  /// Links to absent nodes stay, and work again when those return.
+  /// Has each node with fewer than D_low working links graft others until it has D, and returns the
+  /// new links. Links to absent nodes stay, and work again when those return.
   mutating func repair(among isOnline: [Bool], sides: [UInt64]) -> [(node: Int, link: Link)] {
     let working = among(isOnline, sides: sides).rows
     var counts = isOnline.indices.map { working[$0].count }

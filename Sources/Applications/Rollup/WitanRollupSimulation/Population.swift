@@ -36,7 +36,8 @@ struct Population: Sendable {
       for node in order[range] { flags[node] = true }
       return flags
     }
-    let (absent, wrong) = (scenario.offlineSequencers, scenario.invalidBlocks)
+    let absent = scenario.offlineSequencers
+    let wrong = scenario.invalidBlocks
     isAbsent = chosen(0..<absent)
     isWrong = chosen(absent..<absent + wrong)
     let secretive = absent + wrong + scenario.withheldEffects

@@ -8,9 +8,9 @@ extension RollupMetrics {
     func millis(_ key: String, _ title: String, _ spans: Spans) -> RunFigures.Value {
       .init(key, title, .millis, spans.mean.map { $0.inMillis })
     }
-    func rate(_ key: String, _ title: String, _ count: UInt64, _ span: Micros)
-      -> RunFigures.Value
-    {
+    func rate(
+      _ key: String, _ title: String, _ count: UInt64, _ span: Micros
+    ) -> RunFigures.Value {
       .init(key, title, .tps, span > 0 ? Double(count) * 1e6 / Double(span.rawValue) : nil)
     }
     return [

@@ -57,8 +57,8 @@ struct ProverPool: Sendable {
       sentAt: time)
   }
 
-  /// Queues a block behind the prover's earlier ones. It takes a lane for each transaction, or all lanes
-  /// several times, and then as long again for the root proof.
+  /// Queues a block behind the prover's earlier ones. It takes a lane for each transaction, or all
+  /// lanes several times, and then as long again for the root proof.
   mutating func enqueue(_ header: RollupHeader, in session: Session, at now: Micros) -> Work {
     let count = Int(header.transactions)
     let own = work.filter { $0.prover == session.prover }
@@ -183,7 +183,8 @@ extension RollupRun {
   private mutating func submitProof(of session: ProverPool.Session, at now: Micros) {
     let contracts = l1.contracts
     let head = contracts.head
-    let (epoch, coordinator) = (session.epoch, session.coordinator)
+    let epoch = session.epoch
+    let coordinator = session.coordinator
     guard scenario.bonds || population.isOnline[coordinator], head.pending > head.proven else {
       return
     }

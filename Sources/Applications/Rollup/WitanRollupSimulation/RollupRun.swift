@@ -245,8 +245,8 @@ public struct RollupRun: Sendable {
     }
   }
 
-  /// Validators attest to the tip on L1 when blocks stop, or after being left out of a draw. They do so as
-  /// reliably as they attest to blocks.
+  /// Validators attest to the tip on L1 when blocks stop, or after being left out of a draw. They
+  /// do so as reliably as they attest to blocks.
   private mutating func attestToTip(at time: Micros) {
     let contracts = l1.contracts
     let head = l1.contracts.head

@@ -5,12 +5,13 @@ import WitanRollup
 
 /// The shipped validators, provers and contracts in virtual time, in steps of a tenth of a slot.
 ///
-/// Frames take one step, and L1 has a block in each step with transactions. The seed determines the run.
+/// Frames take one step, and L1 has a block in each step with transactions. The seed determines the
+/// run.
 public struct ValidatorNetwork {
   public enum Role: CaseIterable, Sendable {
     case correct, offline, invalidBlocks
-    /// Runs twice with one key, and so proposes two blocks in its slots. The second copy's are invalid if the
-    /// seed is odd.
+    /// Runs twice with one key, and so proposes two blocks in its slots. The second copy's are
+    /// invalid if the seed is odd.
     case twin
     /// Collects attestations, and sends nothing to L1.
     case withholding
@@ -24,7 +25,8 @@ public struct ValidatorNetwork {
     public let description: String
   }
 
-  /// The probability that a frame or call is lost or late. Crashes, partitions and wrong proofs grow with it.
+  /// The probability that a frame or call is lost or late. Crashes, partitions and wrong proofs
+  /// grow with it.
   public var disorder = 0.0
   /// The number of transactions that users send in each slot.
   public var load = 2
@@ -49,8 +51,9 @@ public struct ValidatorNetwork {
   private var isCut: [Bool]
   private var sent: [RollupTransaction] = []
 
-  public init(_ roles: [Role], committee: Int = 48, slotsPerEpoch: UInt64 = 4, seed: UInt64) throws
-  {
+  public init(
+    _ roles: [Role], committee: Int = 48, slotsPerEpoch: UInt64 = 4, seed: UInt64
+  ) throws {
     let authority = SimulatedAuthority(seed: seed)
     var genesis = RollupGenesis(
       owner: authority.signer(.max).publicKey,
@@ -183,7 +186,8 @@ public struct ValidatorNetwork {
     }
   }
 
-  /// Each payment has run at most once. No correct validator has signed an invalid block, and L1 has verified none.
+  /// Each payment has run at most once. No correct validator has signed an invalid block, and L1
+  /// has verified none.
   private func check(_ chain: PendingChain) throws {
     let state = chain.tip
     let owner = state[genesis.owner]
@@ -203,9 +207,9 @@ public struct ValidatorNetwork {
     }
   }
 
-  /// Draws a network with faults, and demands that all payments are proven once the disorder has ended,
-  /// and that no correct validator is blamed then.
-  /// Any number of validators go offline, and fewer than a third of the others are Byzantine.
+  /// Draws a network with faults, and demands that all payments are proven once the disorder has
+  /// ended, and that no correct validator is blamed then. Any number of validators go offline, and
+  /// fewer than a third of the others are Byzantine.
   public static func attack(seed: UInt64) throws {
     var draw = Draw(seed: seed)
     let online = draw.integer(in: 1...7)

@@ -161,9 +161,9 @@ package struct LoadTest: Sendable {
     }
   }
 
-  private func use(_ client: ApplicationClient<KeyValueStore>, _ number: Int, until end: UInt64)
-    async -> Tally
-  {
+  private func use(
+    _ client: ApplicationClient<KeyValueStore>, _ number: Int, until end: UInt64
+  ) async -> Tally {
     var tally = Tally()
     var filler = [UInt8](repeating: 0x61, count: Int(options.size))
     // Writing the same value again would leave the state as it is, and cost less.

@@ -63,5 +63,4 @@ extension EventsQuery {
     }
     output.table(table)
   }
-
 }

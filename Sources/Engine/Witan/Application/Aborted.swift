@@ -2,8 +2,8 @@
 public enum Aborted: Error, Hashable, Codable, CustomStringConvertible {
   /// The replicas can't decode the command or query.
   case malformed
-  /// The command or query has a field or case with this name that the revision in effect doesn't know, or
-  /// a second case.
+  /// The command or query has a field or case with this name that the revision in effect doesn't
+  /// know, or a second case.
   case unexpected(name: String)
   /// A claim of the command isn't proved. The reason contains the counterexample, if there is one.
   case unproved(reason: String)
@@ -20,9 +20,11 @@ public enum Aborted: Error, Hashable, Codable, CustomStringConvertible {
   case tooLarge
   /// The rows would exceed the network's ``Parameters/storageQuota``.
   case overQuota
-  /// The command, alarm or query was stopped at this cost, which exceeds ``Parameters/requestBudget``.
+  /// The command, alarm or query was stopped at this cost, which exceeds
+  /// ``Parameters/requestBudget``.
   case overBudget(cost: Int, budget: Int)
-  /// Earlier requests have used up the block's budget. ``ClientEngine`` sends the command again by itself.
+  /// Earlier requests have used up the block's budget. ``ClientEngine`` sends the command again by
+  /// itself.
   case deferred
   /// Events after the cursor are no longer kept. Those after `oldest` are.
   case eventsLost(oldest: EventCursor)

@@ -1,5 +1,5 @@
-/// What an application is executing. No budget covers pure computation, so a node needs this to name a
-/// command that hangs or traps.
+/// What an application is executing. No budget covers pure computation, so a node needs this to
+/// name a command that hangs or traps.
 package struct Activity: Sendable, CustomStringConvertible {
   /// Receives each activity when it begins, and nil when the block ends.
   package typealias Observer = @Sendable (Activity?) -> Void
@@ -22,8 +22,9 @@ package struct Activity: Sendable, CustomStringConvertible {
 extension BlockInput {
   func announceOwnWork() { observer?(Activity(block: header.height)) }
 
-  func announce(_ bytes: [UInt8], of type: any (Decodable & Sendable).Type, from sender: PublicKey)
-  {
+  func announce(
+    _ bytes: [UInt8], of type: any (Decodable & Sendable).Type, from sender: PublicKey
+  ) {
     observer?(Activity(block: header.height, call: (sender, bytes, type)))
   }
 }

@@ -1,4 +1,5 @@
-/// Keeps the indexes. They are found by a row's key, so that no other declaration of a table can bypass them.
+/// Keeps the indexes. They are found by a row's key, so that no other declaration of a table can
+/// bypass them.
 extension ApplicationTransaction {
   /// Call it before the row is changed.
   mutating func updateIndexes(ofRow key: [UInt8], to value: [UInt8]?) {
@@ -16,8 +17,8 @@ extension ApplicationTransaction {
     } catch { state.fail(error) }
   }
 
-  /// Makes the indexes those that this revision declares. It writes only what differs, since changes stay in
-  /// memory until the next checkpoint.
+  /// Makes the indexes those that this revision declares. It writes only what differs, since
+  /// changes stay in memory until the next checkpoint.
   mutating func buildIndexes() throws {
     for index in App.Former.settings.indexedTables.flatMap(\.indexes) {
       try removeStaleEntries(of: index)

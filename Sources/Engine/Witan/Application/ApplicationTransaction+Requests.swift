@@ -2,8 +2,8 @@
 extension ApplicationTransaction {
   private struct NeedsAnotherRequest: Error {}
 
-  /// Returns the request's results. Separate calls run in order until the reply is full, the budget is used
-  /// up, or one has claims. The client sends the rest again, and those that were deferred.
+  /// Returns the request's results. Separate calls run in order until the reply is full, the budget
+  /// is used up, or one has claims. The client sends the rest again, and those that were deferred.
   mutating func run(
     _ request: Request, of application: App, in block: BlockInput, within budget: Int?,
     proofs: (any ProofPolicy)?
@@ -12,7 +12,8 @@ extension ApplicationTransaction {
     let operations = request.operations
     isCommand = true
     state.meter.budget = budget
-    // The session stores the reply. Without this bound, a few bytes could copy a large row into each session.
+    // The session stores the reply. Without this bound, a few bytes could copy a large row into
+    // each session.
     readableBytes = 4 * request.footprint
     guard App.isShared(request) else {
       return run(operations[...], of: application, in: block, room: Bounds.replyBytes)
@@ -29,8 +30,8 @@ extension ApplicationTransaction {
     return reply
   }
 
-  /// Runs operations as one transaction, and returns their results. Changes nothing, and returns nil,
-  /// if they need another request.
+  /// Runs operations as one transaction, and returns their results. Changes nothing, and returns
+  /// nil, if they need another request.
   private mutating func run(
     _ operations: Slice<Request.Operations>, of application: App, in block: BlockInput, room: Int
   ) -> [UInt8]? {
@@ -80,7 +81,8 @@ extension ApplicationTransaction {
       }
       return CallResult(try application.apply(command, in: &self))
     }
-    // Reads of more than a row would let a stranger keep all replicas busy for the price of a few bytes.
+    // Reads of more than a row would let a stranger keep all replicas busy for the price of a few
+    // bytes.
     let result = application.read(row: Array(operation.dropFirst()), for: sender, in: state)
     guard case .success(let row) = result else { return result }
     guard row.count <= min(readableBytes, state.meter.budget / 4) else {

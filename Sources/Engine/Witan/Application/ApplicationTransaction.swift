@@ -83,8 +83,8 @@ public struct ApplicationTransaction<App: ReplicatedApplication> {
     if keepsEvents { encodedEvents.append(bytes) }
   }
 
-  /// Has ``ReplicatedApplication/wake(_:in:)`` called once, in the first later block at or after a time. An idle
-  /// network makes a block for it.
+  /// Has ``ReplicatedApplication/wake(_:in:)`` called once, in the first later block at or after a
+  /// time. An idle network makes a block for it.
   public mutating func wake(at time: Timestamp, with alarm: App.Alarm) {
     let bytes = encode(alarm)
     guard state.meter.charge(bytes: bytes.count, changing: Meter.rowCost + bytes.count) else {
@@ -93,8 +93,9 @@ public struct ApplicationTransaction<App: ReplicatedApplication> {
     alarms.append(PendingAlarm(time: time, sender: sender, value: bytes))
   }
 
-  /// The same transaction for another application with the same events, so that a revision can pass a command
-  /// on: `former.apply(command, in: &tx[as: Former.self])`. Alarms still wake this application.
+  /// The same transaction for another application with the same events, so that a revision can pass
+  /// a command on: `former.apply(command, in: &tx[as: Former.self])`. Alarms still wake this
+  /// application.
   public subscript<Other>(as _: Other.Type) -> ApplicationTransaction<Other>
   where Other.Event == App.Event {
     get {

@@ -1,5 +1,5 @@
-/// The result of one command or read of a ``ReplicatedApplication``. A reply has one for each operation that
-/// was attempted.
+/// The result of one command or read of a ``ReplicatedApplication``. A reply has one for each
+/// operation that was attempted.
 public enum CallResult: Hashable, Canonical {
   /// The reply or answer, as ``CBOR``.
   case success([UInt8])
@@ -97,12 +97,12 @@ package enum Reading: Hashable, Codable, Sendable {
 }
 
 extension Request {
-  /// As the first operation, this makes each of the others a transaction of its own. No ``CBOR`` item
-  /// begins with this byte.
+  /// As the first operation, this makes each of the others a transaction of its own. No ``CBOR``
+  /// item begins with this byte.
   package static let separateCalls: [UInt8] = [0xFF]
 
-  /// The same, and the calls run only after all calls of the request with the previous number. A client can
-  /// therefore send them before that request has ended.
+  /// The same, and the calls run only after all calls of the request with the previous number. A
+  /// client can therefore send them before that request has ended.
   package static let chainedCalls: [UInt8] = [0xFF, 0xFF]
 
   package var hasSeparateCalls: Bool { begins(with: Self.separateCalls) || isChained }
@@ -112,7 +112,8 @@ extension Request {
     !operations.isEmpty && operations.slice(at: 0) == operation[...]
   }
 
-  /// Whether each of its separate calls has ended, by its reply. Only then may a chained request follow.
+  /// Whether each of its separate calls has ended, by its reply. Only then may a chained request
+  /// follow.
   func isCompleted(by reply: [UInt8]) -> Bool {
     guard hasSeparateCalls else { return false }
     return reply.withUnsafeBytes { bytes in

@@ -1,7 +1,8 @@
 /// A ``ReplicatedApplication`` with its state, as a host runs it.
 ///
-/// The state says which revision is in effect, and that revision's type executes blocks and answers reads.
-/// So a new program behaves exactly like the old one until the network has agreed on the upgrade.
+/// The state says which revision is in effect, and that revision's type executes blocks and answers
+/// reads. So a new program behaves exactly like the old one until the network has agreed on the
+/// upgrade.
 public struct Deployment: Sendable {
   /// One revision with its policies. Looking up a conformance for each request would be slow.
   private final class Revision: Sendable {
@@ -42,7 +43,8 @@ public struct Deployment: Sendable {
 
   /// Creates the first state of a network that begins with a revision, by default the latest one.
   ///
-  /// If the program no longer has that revision, the state is empty, and a host fetches it from its peers.
+  /// If the program no longer has that revision, the state is empty, and a host fetches it from its
+  /// peers.
   public init(_ application: some ReplicatedApplication, revision: Int? = nil) throws {
     try self.init(application, state: StateMap())
     if let first = find(revision ?? settings.revision) { restore(try first.rules.firstState()) }
@@ -67,9 +69,9 @@ public struct Deployment: Sendable {
     restore(state)
   }
 
-  private static func revisions<App: ReplicatedApplication>(of application: App)
-    throws(InvalidRevision) -> [Revision]
-  {
+  private static func revisions<App: ReplicatedApplication>(
+    of application: App
+  ) throws(InvalidRevision) -> [Revision] {
     let own = App.settings
     let former = App.Former.settings
     let isFirst = App.Former.self == NoApplication.self
@@ -108,8 +110,8 @@ public struct Deployment: Sendable {
 
   public var snapshot: Snapshot { Snapshot(state) }
 
-  /// The digest of the state's rows, however they are stored. A genesis names that of the first state. Zero if the
-  /// state is damaged.
+  /// The digest of the state's rows, however they are stored. A genesis names that of the first
+  /// state. Zero if the state is damaged.
   public var root: Digest { (try? state.mergedRoot) ?? .zero }
 
   package mutating func restore(_ state: StateMap) {
@@ -141,8 +143,8 @@ public struct Deployment: Sendable {
     return former
   }
 
-  /// Whether the next block under these parameters begins with a migration. An aborted one isn't tried
-  /// again: its correction must wait until a quorum has it, and so for a further revision.
+  /// Whether the next block under these parameters begins with a migration. An aborted one isn't
+  /// tried again: its correction must wait until a quorum has it, and so for a further revision.
   func isMigrationDue(under parameters: Parameters) -> Bool {
     parameters.revision > revision && parameters.revision != state.record(ReservedKey.aborted())
   }
@@ -205,11 +207,11 @@ public struct Deployment: Sendable {
 
   /// What these requests need from the solver, or nil.
   ///
-  /// Replicas vote before they know whether a migration succeeds. Until then, the requests must satisfy
-  /// each revision that might execute them.
-  public func requirement(for requests: [Request], under parameters: Parameters)
-    -> ProofRequirement?
-  {
+  /// Replicas vote before they know whether a migration succeeds. Until then, the requests must
+  /// satisfy each revision that might execute them.
+  public func requirement(
+    for requests: [Request], under parameters: Parameters
+  ) -> ProofRequirement? {
     let later = isMigrationDue(under: parameters) ? steps(to: parameters) : []
     guard current.proofs != nil || !later.isEmpty else { return nil }
     let parts = ([current] + later).compactMap(\.proofs).flatMap { policy in
@@ -218,7 +220,8 @@ public struct Deployment: Sendable {
     return parts.isEmpty ? nil : ProofRequirement(joining: parts)
   }
 
-  /// The reason why replicas would refuse the claims of these requests, or nil. Waits for the solver.
+  /// The reason why replicas would refuse the claims of these requests, or nil. Waits for the
+  /// solver.
   public func objection(
     to requests: [Request], under parameters: Parameters = Parameters(),
     judge: (any Provable) -> Ruling = { $0.judgeInThisProcess() }
@@ -270,8 +273,8 @@ public struct Deployment: Sendable {
     return times.compactMap(\.self).min().map { timeScale?.unscaled($0) ?? $0 }
   }
 
-  /// For scripted tests of the replica, which need the end of an epoch at an exact block: named members vote from the
-  /// next multiple of the epoch length. No node or scenario sets this.
+  /// For scripted tests of the replica, which need the end of an epoch at an exact block: named
+  /// members vote from the next multiple of the epoch length. No node or scenario sets this.
   package var skipsReadiness = false
 
   /// The members that the application wants, or nil if it has no wish.
@@ -279,8 +282,8 @@ public struct Deployment: Sendable {
 
   // MARK: Reads
 
-  /// Answers a client's question from the present state, within the budget of these parameters. Nil if it
-  /// is malformed.
+  /// Answers a client's question from the present state, within the budget of these parameters. Nil
+  /// if it is malformed.
   public func answer(
     _ query: [UInt8], for reader: PublicKey, under parameters: Parameters = Parameters()
   ) -> [UInt8]? {
@@ -296,8 +299,8 @@ public struct Deployment: Sendable {
     find(state.map.revision)?.rules.attestedAnswer(to: query, for: reader, in: state)
   }
 
-  /// Answers a certified read. The pages that it reads are the proof: a client runs this function on them.
-  /// Only public tables have proofs, because a proof reveals adjacent rows.
+  /// Answers a certified read. The pages that it reads are the proof: a client runs this function
+  /// on them. Only public tables have proofs, because a proof reveals adjacent rows.
   public static func certifiedAnswer(to query: [UInt8], in state: StateMap) throws -> [UInt8]? {
     guard case .rows(let range, let limit) = try CBOR.decode(Reading.self, from: query),
       range.isValid, range.isPublic
@@ -308,8 +311,8 @@ public struct Deployment: Sendable {
     } catch let error as Aborted { return CallResult.aborted(error).encoded }
   }
 
-  /// Checks the answer to a certified read, which may come from a Byzantine replica, with nothing but
-  /// a certified checkpoint.
+  /// Checks the answer to a certified read, which may come from a Byzantine replica, with nothing
+  /// but a certified checkpoint.
   public static func check(
     query: [UInt8], answer: [UInt8], proof: [UInt8], under checkpoint: CheckpointSummary
   ) throws(Unproved) {

@@ -58,7 +58,8 @@ extension Emitted: Equatable where Event: Equatable {}
 /// The next events after a cursor.
 public struct EventBatch<Event: Codable & Sendable>: Codable, Sendable {
   public var events: [Emitted<Event>] = []
-  /// The place at which the next batch begins. It also moves over events that the reader may not see.
+  /// The place at which the next batch begins. It also moves over events that the reader may not
+  /// see.
   public var cursor: EventCursor
   /// The place after the network's latest event, as far as it is known.
   public var latest: EventCursor
@@ -123,8 +124,8 @@ extension StateMap {
     }
   }
 
-  /// The events after a cursor that `isWanted` selects. Reads only as many as would fit into a reply.
-  /// Without a cursor, returns an empty batch at the end.
+  /// The events after a cursor that `isWanted` selects. Reads only as many as would fit into a
+  /// reply. Without a cursor, returns an empty batch at the end.
   package func events<Event>(
     after start: EventCursor?, where isWanted: (Event) -> Bool,
     while hasBudget: () -> Bool = { true }

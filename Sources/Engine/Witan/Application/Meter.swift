@@ -1,17 +1,19 @@
 /// Counts the cost of a request, of a block's alarms, or of a query. All replicas count alike.
 ///
-/// Swift can't interrupt a function. So once a call has exceeded its budget, its reads find nothing, its
-/// loops over rows end, and its writes are ignored. Whatever it returns, it is then rolled back.
+/// Swift can't interrupt a function. So once a call has exceeded its budget, its reads find
+/// nothing, its loops over rows end, and its writes are ignored. Whatever it returns, it is then
+/// rolled back.
 final class Meter {
   /// The cost of a row, an event or an alarm, besides its bytes.
   static let rowCost = 128
 
-  // These change several times for each row, and checks for overlapping accesses would take longer than that.
-  // No access lasts beyond one statement.
+  // These change several times for each row, and checks for overlapping accesses would take longer
+  // than that. No access lasts beyond one statement.
 
   /// The first error of the present call.
   @exclusivity(unchecked) var fault: Aborted?
-  /// The limit for each call. Earlier calls don't count, so that they can't hide rows from a cheap one.
+  /// The limit for each call. Earlier calls don't count, so that they can't hide rows from a cheap
+  /// one.
   @exclusivity(unchecked) var budget = Int.max
   @exclusivity(unchecked) private(set) var cost = 0
   /// The part of the cost that stays in memory until the next checkpoint.
@@ -40,8 +42,8 @@ final class Meter {
 
 /// Divides the budget of a block among its requests.
 ///
-/// Half of it is reserved in equal shares, so that expensive requests can't displace cheap ones. The other
-/// half goes to those that come first.
+/// Half of it is reserved in equal shares, so that expensive requests can't displace cheap ones.
+/// The other half goes to those that come first.
 struct BlockBudget {
   private let requestBudget: Int
   private let share: Int

@@ -1,14 +1,15 @@
-/// An application whose commands need proofs. Every replica has its solver judge them before it votes.
+/// An application whose commands need proofs. Every replica has its solver judge them before it
+/// votes.
 public protocol ProofPolicy: ReplicatedApplication {
   /// `Claim` of `WitanProofs`.
   associatedtype Obligation: Provable
 
-  /// What the replicas must prove before a command runs. Otherwise, or after a throw, the client gets
-  /// ``Aborted/unproved(reason:)``.
+  /// What the replicas must prove before a command runs. Otherwise, or after a throw, the client
+  /// gets ``Aborted/unproved(reason:)``.
   func claims(for command: Command) throws -> [Obligation]
 
-  /// What a whole request needs from the solver, or nil. By default all claims of its commands must be
-  /// proved, and they share ``Parameters/claimBudget``.
+  /// What a whole request needs from the solver, or nil. By default all claims of its commands must
+  /// be proved, and they share ``Parameters/claimBudget``.
   func requirement(for request: Request, under parameters: Parameters) -> ProofRequirement?
 }
 
@@ -34,33 +35,36 @@ extension ProofPolicy {
 ///
 /// `state` is the latest one that a replica has executed, and so may differ between replicas.
 public protocol AdmissionPolicy: ReplicatedApplication {
-  /// Whether the client has paid for the work that its request causes. Called when a request arrives, but
-  /// never for a block. Once it is true for a request, it must be true in all later states: a leader that
-  /// refused a request which others hold would be suspected.
+  /// Whether the client has paid for the work that its request causes. Called when a request
+  /// arrives, but never for a block. Once it is true for a request, it must be true in all later
+  /// states: a leader that refused a request which others hold would be suspected.
   func isPaid(_ request: Request, in state: Snapshot) -> Bool
 
-  /// Whether a request may be in a block at all. If the result depends on the state, replicas may refuse
-  /// the block of a correct leader, which costs a view change.
+  /// Whether a request may be in a block at all. If the result depends on the state, replicas may
+  /// refuse the block of a correct leader, which costs a view change.
   func admits(_ request: Request, in state: Snapshot) -> Bool
 
-  /// Whether replicas may vote for a block. Called before `admits`, so that an oversized block is refused
-  /// early. Refuse only what the proposer chose: the combination of requests, their order, or the timestamp.
+  /// Whether replicas may vote for a block. Called before `admits`, so that an oversized block is
+  /// refused early. Refuse only what the proposer chose: the combination of requests, their order,
+  /// or the timestamp.
   func validate(_ block: Block, in state: Snapshot) -> Verdict
 
-  /// An empty queue for admitted requests, such as ``ClientTurns``. A node uses that of its latest revision.
+  /// An empty queue for admitted requests, such as ``ClientTurns``. A node uses that of its latest
+  /// revision.
   func makeQueue() -> any RequestQueue
 }
 
 /// An application that acts on whole blocks and requests, for example to take fees.
 ///
-/// Each block is executed by a copy of the application. What these functions change in that copy lasts
-/// until the end of the block.
+/// Each block is executed by a copy of the application. What these functions change in that copy
+/// lasts until the end of the block.
 public protocol BlockPolicy: ReplicatedApplication {
-  /// Runs before the alarms and requests of a block. A throw rolls back only this function's changes.
-  /// It has no budget.
+  /// Runs before the alarms and requests of a block. A throw rolls back only this function's
+  /// changes. It has no budget.
   mutating func begin(_ block: BlockInput, in tx: inout Transaction) throws
 
-  /// Runs before each request. The changes stay even if its commands fail. A throw refuses the request.
+  /// Runs before each request. The changes stay even if its commands fail. A throw refuses the
+  /// request.
   mutating func charge(_ request: Request, in tx: inout Transaction) throws(Failure)
 
   /// The time of day at which the application needs a block, even without requests and alarms.
@@ -74,10 +78,11 @@ public struct BlockInput: Sendable {
   public var requests: [Request]
   /// The new members and parameters, in the first block of an epoch.
   public var change: (members: [Member], parameters: Parameters)?
-  /// Whether a ``NetworkChange`` or a ``Succession`` has chosen those members. An application that names the
-  /// members should then take them over.
+  /// Whether a ``NetworkChange`` or a ``Succession`` has chosen those members. An application that
+  /// names the members should then take them over.
   public var hasAppointedMembers = false
-  /// The members whose nodes a pending change waits for. An application should stop naming one that stays away.
+  /// The members whose nodes a pending change waits for. An application should stop naming one that
+  /// stays away.
   public var awaitedMembers: [ReplicaID] = []
   package var requestBudget: Int
   package var blockBudget: Int

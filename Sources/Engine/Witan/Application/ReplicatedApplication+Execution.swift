@@ -66,9 +66,9 @@ extension ReplicatedApplication {
     return state
   }
 
-  func takeEffect(on state: inout StateMap, in header: BlockHeader, into output: inout BlockOutput)
-    throws
-  {
+  func takeEffect(
+    on state: inout StateMap, in header: BlockHeader, into output: inout BlockOutput
+  ) throws {
     let events = try transact(on: &state, in: header.height, at: header.timestamp) { tx in
       tx.state.map.revision = Self.settings.revision
       // Meanwhile a table has rows of both revisions' types.
@@ -91,7 +91,8 @@ extension ReplicatedApplication {
     }
   }
 
-  /// Gives each request a transaction, and a budget unless its calls must wait. `run` returns its results.
+  /// Gives each request a transaction, and a budget unless its calls must wait. `run` returns its
+  /// results.
   fileprivate static func runRequests(
     of block: BlockInput, on state: inout StateMap, into output: inout BlockOutput,
     run: (Request, _ budget: Int?, inout Transaction) -> [UInt8]
@@ -99,7 +100,8 @@ extension ReplicatedApplication {
     var budget = BlockBudget(of: block)
     var events: [Event] = []
     let hasChains = block.requests.contains(where: \.isChained)
-    // The clients whose last request has left calls for another one. Their chained calls must not overtake those.
+    // The clients whose last request has left calls for another one. Their chained calls must not
+    // overtake those.
     var interrupted: Set<PublicKey> = []
     for request in block.requests {
       events += lend(
@@ -124,8 +126,9 @@ extension ReplicatedApplication {
     output.eventLists.append(events)
   }
 
-  /// The number of alarms in a block is bounded, but grows with the commands that may set new ones. Each has
-  /// the budget of a request, and once they have cost that much together, the others wait for the next block.
+  /// The number of alarms in a block is bounded, but grows with the commands that may set new ones.
+  /// Each has the budget of a request, and once they have cost that much together, the others wait
+  /// for the next block.
   fileprivate func wake(
     before block: BlockInput, on state: inout StateMap, into output: inout BlockOutput
   ) -> [Event] {
@@ -181,6 +184,8 @@ extension BlockPolicy {
         try tx.attempt { try copy.charge(request, in: &$0) }
         return tx.run(request, of: copy, in: block, within: budget, proofs: proofs)
       } catch {
+        // Refusing all calls would complete the request, so that the rest of its chain could run.
+        if budget == nil, request.isChained { return CallResult.aborted(.deferred).encoded }
         let calls = Self.isShared(request) ? request.operations.count - 1 : 1
         let refusal = CallResult(error, of: Failure.self).encoded
         let count = min(calls, Bounds.replyBytes / refusal.count)

@@ -40,10 +40,11 @@ extension ReplicatedApplication {
     return .success(value)
   }
 
-  /// The size of a reply bounds the engine's own reads, so only the application's functions can exceed the budget.
-  private func read(_ reading: Reading, for reader: PublicKey, in state: Snapshot) throws
-    -> CallResult
-  {
+  /// The size of a reply bounds the engine's own reads, so only the application's functions can
+  /// exceed the budget.
+  private func read(
+    _ reading: Reading, for reader: PublicKey, in state: Snapshot
+  ) throws -> CallResult {
     let meter = state.meter
     switch reading {
     case .rows(let range, let limit):

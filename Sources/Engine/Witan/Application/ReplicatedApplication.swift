@@ -12,9 +12,9 @@
 /// }
 /// ```
 ///
-/// Only `settings` and `apply` are required. Every replica runs these functions, some of them again after a crash:
-/// they must depend on their arguments alone, have no side effects, and trap on no input.
-/// ``ProofPolicy``, ``AdmissionPolicy`` and ``BlockPolicy`` add claims, admission and fees.
+/// Only `settings` and `apply` are required. Every replica runs these functions, some of them again
+/// after a crash: they must depend on their arguments alone, have no side effects, and trap on no
+/// input. ``ProofPolicy``, ``AdmissionPolicy`` and ``BlockPolicy`` add claims, admission and fees.
 /// See `Documentation/Start/Tutorial.md` and `Documentation/Build/Applications.md`.
 public protocol ReplicatedApplication: Sendable {
   associatedtype Command: Codable & Sendable
@@ -55,8 +55,8 @@ public protocol ReplicatedApplication: Sendable {
   func answer(_ query: Query, for reader: PublicKey, in state: Snapshot) throws(Failure) -> Answer
 
   /// The members that the application wants, or nil if it has no wish. A network with an
-  /// ``Parameters/epochLength`` asks at each checkpoint. A new choice takes effect like an approved one, once
-  /// its nodes are ready: see ``Governance``.
+  /// ``Parameters/epochLength`` asks at each checkpoint. A new choice takes effect like an approved
+  /// one, once its nodes are ready: see ``Governance``.
   func nextMembers(in state: Snapshot) -> [Member]?
 
   /// The previous revision, as it was released. See `Documentation/Build/Upgrades.md`.
@@ -64,7 +64,6 @@ public protocol ReplicatedApplication: Sendable {
 
   /// Converts the data of the previous revision, when this one takes effect.
   func migrate(in tx: inout Transaction)
-
 }
 
 extension ReplicatedApplication {
@@ -97,19 +96,22 @@ public struct Done: Hashable, Codable, Sendable {
   public init() {}
 }
 
-/// The constants of one revision of a ``ReplicatedApplication``. Within it, their name is `Settings`.
+/// The constants of one revision of a ``ReplicatedApplication``. Within it, their name is
+/// `Settings`.
 public struct ApplicationSettings: Sendable {
-  /// The name in the genesis. Keep it in all revisions: nodes, clients and recovery refuse a network
-  /// whose application has another name.
+  /// The name in the genesis. Keep it in all revisions: nodes, clients and recovery refuse a
+  /// network whose application has another name.
   public let name: String
   /// The number of this revision, which must be higher than that of the former one.
   public let revision: Int
   /// The number of events that are kept at least.
   public let keptEvents: UInt64
-  /// Whether several transactions may share a request. Forbid it if refusing a command is expensive, or
-  /// if a policy admits and charges whole requests. Clients rely on it, so keep it in all revisions.
+  /// Whether several transactions may share a request. Forbid it if refusing a command is
+  /// expensive, or if a policy admits and charges whole requests. Clients rely on it, so keep it in
+  /// all revisions.
   public let sharesRequests: Bool
-  /// The tables and single rows. The engine keeps their indexes, and the application's program reads them by name.
+  /// The tables and single rows. The engine keeps their indexes, and the application's program
+  /// reads them by name.
   public let tables: [TableLayout]
   let indexedTables: [TableLayout]
 

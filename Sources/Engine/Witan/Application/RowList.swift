@@ -9,7 +9,8 @@ package struct RowList: Codable, Sendable {
 
   /// The rows that an index finds are scattered, and each adds its own pages to a proof.
   private static let indexLimit = 32
-  /// The size of a proof from which it gets no further row. Runs may multiply the pages that each row needs.
+  /// The size of a proof from which it gets no further row. Runs may multiply the pages that each
+  /// row needs.
   private static let proofLimit = 384 << 10
 
   package init() {}

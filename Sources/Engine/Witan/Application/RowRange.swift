@@ -38,8 +38,8 @@ public struct RowRange: Hashable, Codable, Sendable {
   /// Whether the client asks for this row alone.
   public func areWithin<Value>(_ row: Row<Value>) -> Bool { areWithin(row.range) }
 
-  /// Whether the client asks for none but these rows. A look-up by index is within `table.all`, and within wider
-  /// look-ups of the same index.
+  /// Whether the client asks for none but these rows. A look-up by index is within `table.all`, and
+  /// within wider look-ups of the same index.
   public func areWithin<Key, Value>(_ rows: Rows<Key, Value>) -> Bool {
     areWithin(rows.range) || isIndex && RowRange(prefix: tablePrefix).areWithin(rows.range)
   }

@@ -15,8 +15,8 @@ public struct Rows<Key: Codable & Sendable, Value: Codable & Sendable>: Sendable
     return rows
   }
 
-  /// The rows that follow a place in their present order, or all if the cursor is nil. A cursor never leads out of
-  /// the range, so it may come from a client.
+  /// The rows that follow a place in their present order, or all if the cursor is nil. A cursor
+  /// never leads out of the range, so it may come from a client.
   public func after(_ cursor: RowCursor?) -> Self {
     Self(cursor.map(range.after) ?? range, by: index)
   }
@@ -28,8 +28,9 @@ public struct Rows<Key: Codable & Sendable, Value: Codable & Sendable>: Sendable
     return RowCursor(bytes: bytes)
   }
 
-  package func decode(_ key: [UInt8], _ value: [UInt8]) throws(Aborted) -> (key: Key, value: Value)
-  {
+  package func decode(
+    _ key: [UInt8], _ value: [UInt8]
+  ) throws(Aborted) -> (key: Key, value: Value) {
     var rest = key.dropFirst(1 + Int(key.first ?? 0) & 0x7F)
     do { return try (rest.removeKey(), CBOR.decode(from: value)) } catch {
       throw .unreadable(table: range.table)

@@ -1,7 +1,8 @@
 /// The tables of a ``ReplicatedApplication`` at one moment.
 ///
-/// Reads don't throw. A row that can't be read is absent, and the command or query that read it ends
-/// with ``Aborted``, whatever it returns. The same holds for all rows once it has exceeded its budget.
+/// Reads don't throw. A row that can't be read is absent, and the command or query that read it
+/// ends with ``Aborted``, whatever it returns. The same holds for all rows once it has exceeded its
+/// budget.
 public struct Snapshot {
   /// All tables as bytes. Reads of these don't count against any budget.
   public internal(set) var map: StateMap

@@ -1,7 +1,8 @@
-/// Indexes find rows by a part of their values. The engine keeps those of the tables that the application's
-/// settings list.
+/// Indexes find rows by a part of their values. The engine keeps those of the tables that the
+/// application's settings list.
 extension Table {
-  /// The same table with a further index. Several rows may have the same field, which may be a computed property.
+  /// The same table with a further index. Several rows may have the same field, which may be a
+  /// computed property.
   public func indexed<Field: Codable & Sendable>(
     by path: KeyPath<Value, Field> & Sendable, _ name: StaticString
   ) -> Self {
@@ -39,7 +40,8 @@ extension Table {
     return [prefix[0] & Access.private.rawValue | UInt8(whole.count)] + whole
   }
 
-  /// A field without an index leads to one that no state has, so that the read ends with ``Aborted/noIndex(table:)``.
+  /// A field without an index leads to one that no state has, so that the read ends with
+  /// ``Aborted/noIndex(table:)``.
   private func rows(by path: AnyKeyPath, _ range: (_ prefix: [UInt8]) -> RowRange) -> Rows<
     Key, Value
   > {
@@ -51,9 +53,9 @@ extension Table {
     rows(by: path) { RowRange(prefix: $0.appending(key: part)) }
   }
 
-  private func rows<Field: Codable>(by path: AnyKeyPath, from start: Field?, below end: Field?)
-    -> Rows<Key, Value>
-  {
+  private func rows<Field: Codable>(
+    by path: AnyKeyPath, from start: Field?, below end: Field?
+  ) -> Rows<Key, Value> {
     rows(by: path) { prefix in
       RowRange(
         start: start.map(prefix.appending) ?? prefix,
@@ -89,15 +91,15 @@ extension Table {
   }
 
   /// The rows whose field is a pair with this first part, in the order of the second.
-  public subscript<First, Second>(by path: KeyPath<Value, Pair<First, Second>>, first first: First)
-    -> Rows<Key, Value>
-  {
+  public subscript<First, Second>(
+    by path: KeyPath<Value, Pair<First, Second>>, first first: First
+  ) -> Rows<Key, Value> {
     rows(by: path, beginningWith: first)
   }
 
-  public subscript<First, Second>(by path: KeyPath<Value, Pair<First, Second>?>, first first: First)
-    -> Rows<Key, Value>
-  {
+  public subscript<First, Second>(
+    by path: KeyPath<Value, Pair<First, Second>?>, first first: First
+  ) -> Rows<Key, Value> {
     rows(by: path, beginningWith: first)
   }
 }

@@ -7,9 +7,10 @@
 ///      nextQuestion ◀─ finish ◀─ the node's solver ◀─ nextRun
 /// ```
 ///
-/// Blocks come before offered requests, because a vote waits for them. The senders of offers take turns by the
-/// time that their claims have taken, and each sender's clients with one claim each. So a flood under any number
-/// of keys gets no more of the solver than another machine that has claims.
+/// Blocks come before offered requests, because a vote waits for them. The senders of offers take
+/// turns by the time that their claims have taken, and each sender's clients with one claim each.
+/// So a flood under any number of keys gets no more of the solver than another machine that has
+/// claims.
 struct ClaimScheduler: Sendable {
   private typealias Item = (claim: any Provable, digest: Digest)
 
@@ -36,8 +37,8 @@ struct ClaimScheduler: Sendable {
 
   /// The rulings that this solver would reach again.
   private(set) var known = Rulings(limit: cacheLimit)
-  /// The rulings that were reached within the time for offers. Without this second cache, a faulty leader
-  /// could have slow claims judged once, and correct leaders would then propose them.
+  /// The rulings that were reached within the time for offers. Without this second cache, a faulty
+  /// leader could have slow claims judged once, and correct leaders would then propose them.
   private(set) var quick = Rulings(limit: cacheLimit)
 
   /// By the digest of the request or block.

@@ -1,8 +1,9 @@
-/// Requests with claims. A solver may take longer than a view, so they are judged before they are proposed.
+/// Requests with claims. A solver may take longer than a view, so they are judged before they are
+/// proposed.
 ///
-/// Each replica tells all others when it has proved a request, and passes the request to those that stay
-/// silent. A request is *endorsed* once a quorum has proved it. Only then does a leader propose it, or a backup
-/// expect that. Votes then find their rulings in the cache.
+/// Each replica tells all others when it has proved a request, and passes the request to those that
+/// stay silent. A request is *endorsed* once a quorum has proved it. Only then does a leader
+/// propose it, or a backup expect that. Votes then find their rulings in the cache.
 ///
 /// Solvers differ in what they can prove within a budget:
 ///
@@ -14,8 +15,9 @@
 /// refuted        refuse              refuse
 /// ```
 ///
-/// An endorsement is as strong as a prepared certificate, which also replaces a replica's own verdict. Without
-/// that rule, a faulty member could prove a request, withhold its vote, and so depose each correct leader.
+/// An endorsement is as strong as a prepared certificate, which also replaces a replica's own
+/// verdict. Without that rule, a faulty member could prove a request, withhold its vote, and so
+/// depose each correct leader.
 extension Engine {
   private static let earlyProofLimit = 256
 
@@ -67,7 +69,8 @@ extension Engine {
     }
   }
 
-  /// A relayed proof takes the room of its sender, so that old ones can't displace their signer's new ones.
+  /// A relayed proof takes the room of its sender, so that old ones can't displace their signer's
+  /// new ones.
   mutating func keepEarly(_ proof: SignedStatement, from member: ReplicaID) {
     guard replica.members.seat(of: member) != nil else { return }
     let limit = max(Self.earlyProofLimit, replica.members.count)
@@ -142,7 +145,8 @@ extension Engine {
     }
   }
 
-  /// Another revision or budget may judge the waiting requests differently, and other members must endorse them.
+  /// Another revision or budget may judge the waiting requests differently, and other members must
+  /// endorse them.
   mutating func offerAgain() {
     let requests = mempool.oldest(.max)
     offerParameters = replica.parameters

@@ -4,7 +4,8 @@ struct ProofTally: Sendable {
   private(set) var statements: [SignedStatement] = []
   /// The members that needn't be sent the request.
   var informed: [ReplicaID] = []
-  /// The time at which this replica repeats its messages. Nil until its own solver has judged the request.
+  /// The time at which this replica repeats its messages. Nil until its own solver has judged the
+  /// request.
   var due: Micros?
   /// The time at which it declines the request, unless a quorum has proved it.
   var deadline: Micros = 0

@@ -42,8 +42,8 @@ public struct Ruling: Hashable, Sendable {
   /// Definitions in SMT-LIB that refute the claim. Empty if the solver found none within 4 KiB.
   public let counterexample: [UInt8]
 
-  /// Creates a ruling on a claim of `size` tokens. The difficulty is the solver's work plus one unit
-  /// per token, so that a large script alone earns little and no claim is free.
+  /// Creates a ruling on a claim of `size` tokens. The difficulty is the solver's work plus one
+  /// unit per token, so that a large script alone earns little and no claim is free.
   public init(
     _ outcome: Outcome, resources: UInt64 = 0, size: Int = 0, counterexample: [UInt8] = []
   ) {
@@ -64,7 +64,8 @@ public struct Ruling: Hashable, Sendable {
     }
   }
 
-  /// Whether the same solver would rule the same again. Crashes, memory and time depend on the moment.
+  /// Whether the same solver would rule the same again. Crashes, memory and time depend on the
+  /// moment.
   public var isReproducible: Bool {
     guard case .rejected(let reason) = outcome else { return true }
     switch reason {

@@ -1,8 +1,8 @@
 /// A claim that a node has to judge for its host.
 public struct SolverRun: Sendable {
   public let claim: any Provable
-  /// Whether a vote waits for the ruling. Give other runs only a quarter of the time: a correct leader
-  /// must not propose claims that slower replicas can't judge before they vote.
+  /// Whether a vote waits for the ruling. Give other runs only a quarter of the time: a correct
+  /// leader must not propose claims that slower replicas can't judge before they vote.
   public let isUrgent: Bool
   let digest: Digest
   /// The request or block that waits for the ruling.
@@ -11,7 +11,8 @@ public struct SolverRun: Sendable {
   let sender: WorkAccount.Owner?
   var began: Micros = 0
 
-  /// The event that reports the ruling. `wasQuick` tells whether the shorter time would have been enough.
+  /// The event that reports the ruling. `wasQuick` tells whether the shorter time would have been
+  /// enough.
   public func finished(with ruling: Ruling, wasQuick: Bool = true) -> HostEvent {
     .solved(self, ruling, wasQuick: wasQuick)
   }

@@ -11,14 +11,16 @@ struct CallQueue: Sendable {
 
   /// Cancelled calls stay here until it is their turn.
   private var waiting: ArraySlice<Call> = []
-  /// The calls of each request in flight, oldest first, when they were sent, and whether more had room.
+  /// The calls of each request in flight, oldest first, when they were sent, and whether more had
+  /// room.
   private var sent: [(calls: [Call], time: Micros, isFull: Bool)] = []
   /// The calls that must be sent again, until the requests that were chained to theirs have ended.
   private var returned: [Call] = []
   /// The calls that have neither ended nor been cancelled.
   private var open: Set<UInt64> = []
 
-  /// The number of calls in the next request. If replies are full, each call would be sent many times.
+  /// The number of calls in the next request. If replies are full, each call would be sent many
+  /// times.
   private var limit = Bounds.operations - 1
 
   /// After a reply, the number of calls that the next request waits for, and until when.
@@ -45,10 +47,11 @@ struct CallQueue: Sendable {
     return sent.contains { $0.calls.contains { $0.tag == tag } }
   }
 
-  /// The operations of the next request, which calls share up to a size. Nil if the calls should wait.
+  /// The operations of the next request, which calls share up to a size. Nil if the calls should
+  /// wait.
   ///
-  /// A request costs as much as hundreds of calls. So a further one is chained only if it can be full like the last
-  /// one, or doubles the calls in flight.
+  /// A request costs as much as hundreds of calls. So a further one is chained only if it can be
+  /// full like the last one, or doubles the calls in flight.
   mutating func nextRequest(
     byteLimit: Int, canChain: @autoclosure () -> Bool = false, at now: Micros
   ) -> [[UInt8]]? {
@@ -88,15 +91,15 @@ struct CallQueue: Sendable {
     if sent.isEmpty, !returned.isEmpty { waiting = exchange(&returned, with: [])[...] + waiting }
   }
 
-  /// Ends the oldest request, and returns its open calls with their results: none if it has no valid reply.
-  /// Calls beyond the end of the reply weren't executed, and are sent again: alone, if it is the first.
-  /// So is a call that the block's budget has deferred.
+  /// Ends the oldest request, and returns its open calls with their results: none if it has no
+  /// valid reply. Calls beyond the end of the reply weren't executed, and are sent again: alone, if
+  /// it is the first. So is a call that the block's budget has deferred.
   mutating func finish(reply: [UInt8]?, at now: Micros) -> [(
     tag: UInt64, results: ArraySlice<CallResult>
   )] {
     var (calls, sentAt, _) = sent.removeFirst()
-    // Callers often call again at once. Without a pause, the first would get a request of its own, and delay
-    // the others. A busy machine needs longer for both the request and its callers.
+    // Callers often call again at once. Without a pause, the first would get a request of its own,
+    // and delay the others. A busy machine needs longer for both the request and its callers.
     pause = (open.count, now + max(.milliseconds(1), min((now - sentAt) / 4, .milliseconds(100))))
     let results = reply.flatMap { try? CallResult.all(in: $0) } ?? []
     var ended = calls.map { (tag: $0.tag, results: results[...]) }
@@ -107,7 +110,8 @@ struct CallQueue: Sendable {
     if ended.last?.results.last == .aborted(.deferred) { ended.removeLast() }
     sendAgain(calls[ended.count...])
     limit = min(Bounds.operations - 1, 2 * (ended.count < calls.count ? ended.count + 4 : limit))
-    // Calls beyond the end of a reply would be sent twice, and so would all that are chained to them.
+    // Calls beyond the end of a reply would be sent twice, and so would all that are chained to
+    // them.
     if let size = reply?.count, calls.count > 1, ended.count > 1 {
       limit = min(limit, max(8, ended.count * (Bounds.replyBytes / 16 * 15) / max(1, size)))
     }

@@ -18,9 +18,11 @@ public struct ClientCall: Hashable, Sendable {
 
   /// Executes commands as one transaction. There is a result for each.
   ///
-  /// A call that needs a receipt gets a request of its own, since the receipt shows the whole request.
-  public static func submit(_ commands: [some Encodable], withReceipt: Bool = false) throws -> Self
-  {
+  /// A call that needs a receipt gets a request of its own, since the receipt shows the whole
+  /// request.
+  public static func submit(
+    _ commands: [some Encodable], withReceipt: Bool = false
+  ) throws -> Self {
     var call = Self(.commands(try commands.map { try CBOR.encode($0) }))
     call.needsReceipt = withReceipt
     return call
@@ -40,9 +42,9 @@ public struct ClientCall: Hashable, Sendable {
   }
 
   /// Asks the application's own query.
-  public static func ask(_ query: some Encodable, provedAfter block: SequenceNumber? = nil) throws
-    -> Self
-  {
+  public static func ask(
+    _ query: some Encodable, provedAfter block: SequenceNumber? = nil
+  ) throws -> Self {
     Self(.read(.query(bytes: try CBOR.encode(query)), provedAfter: block))
   }
 
@@ -107,8 +109,9 @@ public struct CallOutcome: Equatable, Sendable {
   public var receipt: Receipt? { requestReceipt.flatMap { $0.isShared ? nil : $0 } }
 
   /// The decoded results. Throws the application's error, ``Aborted``, or ``ClientFailure``.
-  public func values<Value: Decodable>(or failure: (some Decodable & Error).Type) throws -> [Value]
-  {
+  public func values<Value: Decodable>(
+    or failure: (some Decodable & Error).Type
+  ) throws -> [Value] {
     try results.filter { $0 != .rolledBack }.map { result in
       do { return try result.get(or: failure) } catch {
         if case .success(let bytes) = result {

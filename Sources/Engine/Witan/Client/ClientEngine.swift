@@ -5,9 +5,9 @@
 /// while let action = client.next() { perform(action) }  // send, or give a caller its result
 /// ```
 ///
-/// The engine puts concurrent calls into shared requests, chooses how to read, repeats what was lost, and
-/// ends calls that take too long. `ApplicationClient` drives it over real connections, and the simulator over
-/// the mock network.
+/// The engine puts concurrent calls into shared requests, chooses how to read, repeats what was
+/// lost, and ends calls that take too long. `ApplicationClient` drives it over real connections,
+/// and the simulator over the mock network.
 public struct ClientEngine: Sendable {
   public enum Event: Sendable {
     /// Begins a call. Its tag must differ from those of all earlier calls.
@@ -48,10 +48,12 @@ public struct ClientEngine: Sendable {
     var query: UInt64?
   }
 
-  /// The session's tags for the shared requests, which end in order, and the shared fast read. Single reads have higher ones.
+  /// The session's tags for the shared requests, which end in order, and the shared fast read.
+  /// Single reads have higher ones.
   private static let requestTag: UInt64 = 1
   private static let rowsTag: UInt64 = 2
-  /// A connected replica loses a request only under overload, and an earlier repetition would add to that.
+  /// A connected replica loses a request only under overload, and an earlier repetition would add
+  /// to that.
   package static let patience = Micros.seconds(2)
 
   package private(set) var session: ClientSession
@@ -67,7 +69,8 @@ public struct ClientEngine: Sendable {
   private var lastQuery = Self.rowsTag
   /// The latest certified state that was read. Later reads don't go back behind it.
   private var certified: SequenceNumber = 0
-  /// The latest requests, and when each went to the replicas that have neither replied nor disconnected since.
+  /// The latest requests, and when each went to the replicas that have neither replied nor
+  /// disconnected since.
   private var inTransit: [(request: Digest, since: [ReplicaID: Micros])] = []
 
   private var timeouts = Deadlines()
@@ -76,9 +79,9 @@ public struct ClientEngine: Sendable {
 
   /// Creates a client of the application with these settings.
   ///
-  /// Two clients must not use one key at the same time. A client needs to store nothing: it numbers its
-  /// requests from the time of day on, or after the key's last number if that is higher. If the genesis is older than the trusting period, give a recent
-  /// checkpoint: see ``LightClient``.
+  /// Two clients must not use one key at the same time. A client needs to store nothing: it numbers
+  /// its requests from the time of day on, or after the key's last number if that is higher. If the
+  /// genesis is older than the trusting period, give a recent checkpoint: see ``LightClient``.
   public init(
     of application: ApplicationSettings, genesis: Genesis,
     from checkpoint: TrustedCheckpoint? = nil,

@@ -6,15 +6,16 @@ public enum ClientFailure: Error, Hashable, Sendable, CustomStringConvertible {
   case declined(reason: String)
   /// It is unknown whether the request was executed.
   case unknown
-  /// Another client used the same key at the same time. As with ``unknown``, the request may have been
-  /// executed, and may still be executed until it expires.
+  /// Another client used the same key at the same time. As with ``unknown``, the request may have
+  /// been executed, and may still be executed until it expires.
   case superseded
   /// The request was executed, but its result is too long for a reply.
   case resultTooLong(at: SequenceNumber)
-  /// The command was executed, but this program can't decode its reply, which is given as ``CBOR``. The
-  /// network probably runs a later revision.
+  /// The command was executed, but this program can't decode its reply, which is given as ``CBOR``.
+  /// The network probably runs a later revision.
   case unreadableReply([UInt8], at: SequenceNumber)
-  /// The application refused the call with an error that this program can't decode. Nothing was changed.
+  /// The application refused the call with an error that this program can't decode. Nothing was
+  /// changed.
   case unreadableRefusal([UInt8])
   /// No replica answered the read.
   case unanswered(Refusal?)

@@ -1,7 +1,8 @@
 /// Several requests in flight.
 ///
-/// Replicas run a chained request only right after all calls of the one before it, so no leader can change their
-/// order. The session sends it at once, but looks at its replies only when the earlier requests have ended.
+/// Replicas run a chained request only right after all calls of the one before it, so no leader can
+/// change their order. The session sends it at once, but looks at its replies only when the earlier
+/// requests have ended.
 extension ClientSession {
   struct Follower: Sendable {
     let bundle: Bundle

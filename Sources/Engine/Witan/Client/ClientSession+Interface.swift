@@ -1,9 +1,8 @@
 extension ClientSession {
-
   /// An input of a session. Tags are chosen by the caller and identify what it submitted.
   package enum Input: Sendable {
-    /// Have a bundle of operations executed, as a unit and at most once. While others are in progress, it
-    /// must be chained: see ``ClientSession/canChain``.
+    /// Have a bundle of operations executed, as a unit and at most once. While others are in
+    /// progress, it must be chained: see ``ClientSession/canChain``.
     case submit(tag: UInt64, operations: [[UInt8]])
     /// Read the state.
     case read(tag: UInt64, question: [UInt8], Read)
@@ -24,8 +23,8 @@ extension ClientSession {
     /// One replica's answer with a proof, from a certified state after `since` or later. It may not
     /// be the latest state, but is never older than one that the session has seen.
     case certified(since: SequenceNumber)
-    /// Equal answers of members with more than f voting power, from one certified state after `since`
-    /// or later. It is unanswered if their latest certified states differ.
+    /// Equal answers of members with more than f voting power, from one certified state after
+    /// `since` or later. It is unanswered if their latest certified states differ.
     case attested(since: SequenceNumber)
   }
 
@@ -85,17 +84,18 @@ extension ClientSession {
     case executed([UInt8], at: SequenceNumber)
     /// The bundle was executed once, at this sequence, but its result is too long for a reply.
     case executedWithoutResult(at: SequenceNumber)
-    /// The applications of a quorum declined the bundle. If that depended on their state or machines, it
-    /// may still be executed until it expires.
+    /// The applications of a quorum declined the bundle. If that depended on their state or
+    /// machines, it may still be executed until it expires.
     case declined(reason: String)
-    /// Another session with the same key has taken the bundle's number, or a higher one. The bundle may
-    /// have been executed before. It may even be executed later, if the key's session is evicted
-    /// before the bundle expires.
+    /// Another session with the same key has taken the bundle's number, or a higher one. The bundle
+    /// may have been executed before. It may even be executed later, if the key's session is
+    /// evicted before the bundle expires.
     case superseded
     /// It is unknown whether the bundle was executed: it expired before a quorum answered, and the
     /// sessions of that time are gone. Or it was abandoned.
     case unknown
-    /// None of the bundle's calls was executed, or ever will be: it was chained to one that didn't run to its end.
+    /// None of the bundle's calls was executed, or ever will be: it was chained to one that didn't
+    /// run to its end.
     case skipped
     /// The answer to a read, from the state after this sequence.
     case answered([UInt8], at: SequenceNumber)
@@ -104,5 +104,4 @@ extension ClientSession {
     /// Nothing was sent.
     case notTaken(ClientFailure.Objection)
   }
-
 }

@@ -139,7 +139,8 @@ extension ClientSession {
   mutating func receive(_ answer: Answer, into effects: inout [Effect]) {
     guard answer.body.client == signer.publicKey else { return }
     guard let index = reads.firstIndex(where: { $0.query.digest == answer.body.query }) else {
-      // All answers are late if the network has become slower: only replies of the present members adapt the pacing.
+      // All answers are late if the network has become slower: only replies of the present members
+      // adapt the pacing.
       if followLineage(of: answer, into: &effects) { enteredEpoch(into: &effects) }
       return
     }
@@ -212,8 +213,9 @@ extension ClientSession {
     }
   }
 
-  /// Under load the replicas differ for a moment after each block. Once a quorum has answered, those that were behind
-  /// are asked again, a few times. The remaining members may be down, and waiting for them would take a time-out.
+  /// Under load the replicas differ for a moment after each block. Once a quorum has answered,
+  /// those that were behind are asked again, a few times. The remaining members may be down, and
+  /// waiting for them would take a time-out.
   private mutating func askThoseBehind(
     after answer: Answer, readAt index: Int, heard: VotingPower, into effects: inout [Effect]
   ) {
@@ -354,10 +356,11 @@ extension ClientSession {
 
   // MARK: Following the epochs
 
-  /// Asks for later epochs after a time-out, if no quorum has answered for a while. The members that the
-  /// session knows may have left, or ignore a request that exceeds a lowered limit.
+  /// Asks for later epochs after a time-out, if no quorum has answered for a while. The members
+  /// that the session knows may have left, or ignore a request that exceeds a lowered limit.
   ///
-  /// A network under load still confirms its members now and then, and asking sooner would add to the load.
+  /// A network under load still confirms its members now and then, and asking sooner would add to
+  /// the load.
   mutating func followEpochsIfUnconfirmed(into effects: inout [Effect]) {
     guard now - (confirmedAt ?? origin ?? now) > Micros(options.probeInterval) else { return }
     followEpochs(asking: members[Seat(Int(queryNumber % UInt64(members.count)))].id, into: &effects)

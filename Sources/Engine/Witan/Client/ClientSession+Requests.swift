@@ -146,11 +146,12 @@ extension ClientSession {
     }
   }
 
-  /// Continues after the last number that has run, which is ahead of the time of day if a clock was wrong.
+  /// Continues after the last number that has run, which is ahead of the time of day if a clock was
+  /// wrong.
   ///
-  /// Only a number that more than f voting power has reached counts, or a faulty member could use up all
-  /// numbers. Returns whether a quorum has only lower ones. No request that had a result used this number
-  /// then, because a quorum has executed each of those.
+  /// Only a number that more than f voting power has reached counts, or a faulty member could use
+  /// up all numbers. Returns whether a quorum has only lower ones. No request that had a result
+  /// used this number then, because a quorum has executed each of those.
   private mutating func skipUsedNumbers() -> Bool {
     let reported = (0..<members.count).map { lastNumbers[Seat($0)] }
     if let used = members.credible(reported), used >= number { number = min(used, .max - 1) + 1 }
@@ -178,7 +179,8 @@ extension ClientSession {
     if case .ran? = outstanding.tally.claim(of: seat), case .refused(let refusal) = claim,
       refusal != .stale
     {
-      // Said before it ran, and late. But it does become stale if another session uses the key afterwards.
+      // Said before it ran, and late. But it does become stale if another session uses the key
+      // afterwards.
       return
     }
     let power = outstanding.tally.record(claim, of: seat, members: members)
@@ -205,7 +207,8 @@ extension ClientSession {
       sign(outstanding.bundle, into: &effects)
     case .forgotten where includesCorrect: finish(outstanding.bundle, .unknown, into: &effects)
     case .refused(.stale) where includesCorrect:
-      // The next request begins with a probe, which shows the numbers that the other session has used.
+      // The next request begins with a probe, which shows the numbers that the other session has
+      // used.
       isNumberChecked = false
       finish(outstanding.bundle, .superseded, into: &effects)
     case .refused(.declined) where isQuorum:
@@ -239,7 +242,8 @@ extension ClientSession {
       // final.
       return sequence >= outstanding.request.expiry ? .expired : nil
     case .refused(.outOfOrder):
-      // After its predecessor, this means that the session was evicted, and the request can't run any more.
+      // After its predecessor, this means that the session was evicted, and the request can't run
+      // any more.
       return outstanding.predecessor.map { sequence > $0 } == true ? .expired : nil
     case .refused(.forgotten): return .forgotten
     case .refused(let refusal): return .refused(refusal)

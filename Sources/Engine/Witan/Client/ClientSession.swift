@@ -1,7 +1,8 @@
-/// The messages of a `ClientEngine`, and their quorums. It has bundles of operations executed exactly once,
-/// and reads the state. It doesn't trust any single replica, and none can block it.
+/// The messages of a `ClientEngine`, and their quorums. It has bundles of operations executed
+/// exactly once, and reads the state. It doesn't trust any single replica, and none can block it.
 ///
-/// The session waits for one request at a time. A few chained ones may follow it, and the engine keeps the others. The effect of each input:
+/// The session waits for one request at a time. A few chained ones may follow it, and the engine
+/// keeps the others. The effect of each input:
 ///
 /// ```
 /// input           idle             probing                    requesting
@@ -63,8 +64,9 @@ package struct ClientSession: Sendable {
   var number: UInt64
   /// The requests with the next numbers, which are chained to the present one.
   var followers: [Follower] = []
-  /// The latest probe: a request that is never valid, because no sequence is that low. Every replica refuses
-  /// it, and its reply contains the last sequence that it executed, and the last number of this key.
+  /// The latest probe: a request that is never valid, because no sequence is that low. Every
+  /// replica refuses it, and its reply contains the last sequence that it executed, and the last
+  /// number of this key.
   var probe: Request?
   /// Each member's latest reply that the current request was executed, for its receipt.
   var confirmations: [Seat: Reply] = [:]
@@ -99,8 +101,9 @@ package struct ClientSession: Sendable {
   /// Starts a session for this signer's key.
   ///
   /// The session numbers its requests from `firstNumber` on, or after the last number that has run.
-  /// Queries are numbered from there too, and their numbers must differ from those of earlier sessions.
-  /// The time of day in microseconds does both. Two simultaneous sessions with one key supersede each other.
+  /// Queries are numbered from there too, and their numbers must differ from those of earlier
+  /// sessions. The time of day in microseconds does both. Two simultaneous sessions with one key
+  /// supersede each other.
   ///
   /// A session that starts later than the trusting period after the genesis needs a recent
   /// checkpoint: see ``LightClient``.
@@ -167,12 +170,13 @@ package struct ClientSession: Sendable {
 
   /// The known members are no longer trusted: everything in progress ends.
   private mutating func expire(_ input: Input, into effects: inout [Effect]) {
+    // Chained requests share a tag, so they must end in the order in which they began.
+    for tag in tags { abandon(tag, into: &effects) }
     switch input {
     case .submit(let tag, _), .read(let tag, _, _):
       effects.append(.finished(tag: tag, .notTaken(.expired)))
     default: break
     }
-    for tag in tags { abandon(tag, into: &effects) }
   }
 
   private mutating func fired(_ timer: Timer, into effects: inout [Effect]) {

@@ -1,6 +1,5 @@
 /// Local settings of a client. They needn't agree with those of others.
 public struct ClientSettings: Sendable {
-
   /// The maximum number of reads in progress.
   public var readLimit = 64
   /// The time to wait for an answer before response times are known.

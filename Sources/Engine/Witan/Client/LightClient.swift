@@ -15,7 +15,6 @@
 /// ``TrustedCheckpoint``. Only networks whose application chooses the members, as by stake, have a
 /// trusting period: see ``Parameters/epochLength``.
 public struct LightClient: Sendable {
-
   /// Knows the members of the epochs that were followed.
   public private(set) var verifier: Verifier
   /// The latest certified state that the client has seen, or nil for the genesis.

@@ -10,10 +10,11 @@
 /// governance       fast read                           from the beginning
 /// ```
 ///
-/// A fast read needs equal answers of a quorum, and fails while the replicas are at different blocks. One
-/// correct replica that is kept behind can prevent it, but can't prevent a request. Replicas read only single
-/// small rows in requests. Other reads send a request as a *barrier*: its block follows every call that had ended
-/// before the read began, so any certified state from that block on is recent enough.
+/// A fast read needs equal answers of a quorum, and fails while the replicas are at different
+/// blocks. One correct replica that is kept behind can prevent it, but can't prevent a request.
+/// Replicas read only single small rows in requests. Other reads send a request as a *barrier*: its
+/// block follows every call that had ended before the read began, so any certified state from that
+/// block on is recent enough.
 struct ReadStrategy: Sendable {
   enum Attempt: Equatable, Sendable {
     case sharedFast, inRequest, fast, barrier
@@ -30,7 +31,8 @@ struct ReadStrategy: Sendable {
   /// Whether the caller wants a certified state, and not the latest one.
   private let isProved: Bool
   private(set) var attempt = Attempt.pause
-  /// Under load the replicas differ for a moment after each block, and a barrier waits for a checkpoint.
+  /// Under load the replicas differ for a moment after each block, and a barrier waits for a
+  /// checkpoint.
   private var repetitionsLeft = 2
 
   init(_ call: ClientCall) {

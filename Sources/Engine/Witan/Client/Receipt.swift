@@ -5,8 +5,8 @@
 /// print(call.sender, call.commands, call.replies)
 /// ```
 ///
-/// A receipt doesn't expire. It is as reliable as the keys of former members are secret, unless you give a later
-/// checkpoint that you trust.
+/// A receipt doesn't expire. It is as reliable as the keys of former members are secret, unless you
+/// give a later checkpoint that you trust.
 public struct Receipt: Equatable, Sendable, Canonical {
   public var request: Request
   /// The block that executed the request.
@@ -60,8 +60,8 @@ extension Receipt {
 
   /// Checks the receipt offline, and returns its call.
   ///
-  /// If the call was refused, this throws the application's error or ``Aborted``, as the client did. If the receipt
-  /// is invalid, it throws ``LightClient/Fault``.
+  /// If the call was refused, this throws the application's error or ``Aborted``, as the client
+  /// did. If the receipt is invalid, it throws ``LightClient/Fault``.
   public func call<App>(
     of _: App.Type, in genesis: Genesis, from checkpoint: TrustedCheckpoint? = nil
   ) throws -> Call<App> {
@@ -93,8 +93,9 @@ extension Receipt {
 }
 
 extension LightClient {
-  /// Checks that the request was executed at the receipt's sequence, with its outcome, which may be a
-  /// refusal by the application: ``Receipt/call(of:in:from:)`` tells them apart. Follows the changes of members in the receipt.
+  /// Checks that the request was executed at the receipt's sequence, with its outcome, which may be
+  /// a refusal by the application: ``Receipt/call(of:in:from:)`` tells them apart. Follows the
+  /// changes of members in the receipt.
   public mutating func verify(_ receipt: Receipt) throws(Fault) {
     guard receipt.outcome.isExecuted else { throw .receipt("the request was refused") }
     guard let epoch = receipt.replies.first?.statement.epoch else {

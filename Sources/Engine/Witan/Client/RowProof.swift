@@ -1,5 +1,5 @@
-/// Proof of what a public table contained at some time: a row, its absence, or a range without gaps. Anyone can
-/// check it offline, with nothing but the network's genesis.
+/// Proof of what a public table contained at some time: a row, its absence, or a range without
+/// gaps. Anyone can check it offline, with nothing but the network's genesis.
 ///
 /// ```swift
 /// let file = try await client.prove(Bank.supply).encoded
@@ -7,8 +7,9 @@
 /// print(proved.content ?? 0, proved.time)
 /// ```
 ///
-/// A proof doesn't expire, so check that its time is recent enough for your purpose. It is as reliable as the keys
-/// of former members are secret, unless you give a later checkpoint that you trust.
+/// A proof doesn't expire, so check that its time is recent enough for your purpose. It is as
+/// reliable as the keys of former members are secret, unless you give a later checkpoint that you
+/// trust.
 public struct RowProof: Equatable, Sendable, CodableAsBytes {
   private let question: [UInt8]
   private let certificate: CheckpointCertificate
@@ -18,11 +19,28 @@ public struct RowProof: Equatable, Sendable, CodableAsBytes {
   /// Follows the version, where a receipt has a key.
   private static let mark = Array("rows".utf8)
 
-  init(of question: [UInt8], _ certification: AnswerBody.Certification, lineage: [EpochChange]) {
+  package init(
+    of question: [UInt8], _ certification: AnswerBody.Certification, lineage: [EpochChange]
+  ) {
     self.question = question
     certificate = certification.certificate
     pages = certification.proof
     self.lineage = lineage
+  }
+
+  /// Proves the answer to a question in a certified state. Nil unless it asks for rows of a public
+  /// table.
+  package init?(
+    answering question: [UInt8], in state: StateMap, under certificate: CheckpointCertificate,
+    lineage: [EpochChange]
+  ) throws {
+    let (answer, pages) = try state.proving {
+      try? Deployment.certifiedAnswer(to: question, in: $0)
+    }
+    guard answer != nil else { return nil }
+    self.init(
+      of: question, AnswerBody.Certification(certificate: certificate, proof: pages.encoded),
+      lineage: lineage)
   }
 
   /// The value of a row, or nil if there was none. Throws unless this proves it.
@@ -35,7 +53,8 @@ public struct RowProof: Equatable, Sendable, CodableAsBytes {
     }
   }
 
-  /// The first rows of a range. They are all of them if the batch has no `rest`. Throws unless this proves them.
+  /// The first rows of a range. They are all of them if the batch has no `rest`. Throws unless this
+  /// proves them.
   public func rows<Key, Value>(
     of rows: Rows<Key, Value>, in genesis: Genesis, from checkpoint: TrustedCheckpoint? = nil
   ) throws -> Proved<RowBatch<Key, Value>> {
@@ -45,7 +64,8 @@ public struct RowProof: Equatable, Sendable, CodableAsBytes {
     }
   }
 
-  /// What the proof was made for. A range that ends before it begins would look like one without rows.
+  /// What the proof was made for. A range that ends before it begins would look like one without
+  /// rows.
   package var subject: (range: RowRange, limit: Int) {
     get throws(LightClient.Fault) {
       guard case .rows(let range, let limit)? = try? CBOR.decode(Reading.self, from: question),
@@ -57,7 +77,8 @@ public struct RowProof: Equatable, Sendable, CodableAsBytes {
     }
   }
 
-  /// Reads the range from the proof's pages, so that a proof of other rows can't be taken for one of these.
+  /// Reads the range from the proof's pages, so that a proof of other rows can't be taken for one
+  /// of these.
   package func read(_ range: RowRange, with client: inout LightClient) throws -> Proved<RowList> {
     try client.follow(lineage)
     try client.verify(certificate)

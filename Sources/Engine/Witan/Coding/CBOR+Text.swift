@@ -1,10 +1,11 @@
 internal import WitanText
 
 extension CBOR {
-  /// Throws if a key or string would take quadratic time to compare. It checks what is encoded, too: a row that
-  /// could be written, but not read, would be lost.
+  /// Throws if a key or string would take quadratic time to compare. It checks what is encoded,
+  /// too: a row that could be written, but not read, would be lost.
   ///
-  /// The items of a value follow each other without gaps, so they are visited without regard to their nesting.
+  /// The items of a value follow each other without gaps, so they are visited without regard to
+  /// their nesting.
   static func checkTexts(in bytes: [UInt8]) throws(Malformed) {
     // Each mark has at least two bytes.
     let harmless = 2 * String.markLimit

@@ -1,12 +1,12 @@
 /// The encoding of commands, replies, events and rows: deterministic CBOR (RFC 8949 §4.2) for any
 /// `Codable` type.
 ///
-/// Equal sets and dictionaries have equal bytes, because their elements are sorted. Fields and cases
-/// are stored by name, so that a later version can add cases and optional fields. Floating-point
-/// numbers always have 64 bits, and there is one NaN.
+/// Equal sets and dictionaries have equal bytes, because their elements are sorted. Fields and
+/// cases are stored by name, so that a later version can add cases and optional fields.
+/// Floating-point numbers always have 64 bits, and there is one NaN.
 ///
-/// Decoding takes time and memory in proportion to the number of bytes, whatever they are. For that, a string
-/// may have at most 64 successive combining marks.
+/// Decoding takes time and memory in proportion to the number of bytes, whatever they are. For
+/// that, a string may have at most 64 successive combining marks.
 public enum CBOR {
   /// The maximum depth of nested values.
   public static let depthLimit = 64
@@ -21,8 +21,8 @@ public enum CBOR {
     try CBORInput(bytes).decode(type)
   }
 
-  /// Like `decode`, but refuses anything that the type doesn't read. For an unknown field, an unknown case
-  /// or a second case, throws ``Aborted/unexpected(name:)``.
+  /// Like `decode`, but refuses anything that the type doesn't read. For an unknown field, an
+  /// unknown case or a second case, throws ``Aborted/unexpected(name:)``.
   ///
   /// Replicas decode commands this way. A misspelt field would otherwise be dropped without notice.
   public static func decodeStrictly<Value: Decodable>(
@@ -69,13 +69,14 @@ extension [UInt8] {
 /// Bytes that are being decoded.
 package final class CBORInput {
   let bytes: [UInt8]
-  /// The number of items and bytes that may still be read. A type that tries alternatives at each level could
-  /// otherwise need exponential time.
+  /// The number of items and bytes that may still be read. A type that tries alternatives at each
+  /// level could otherwise need exponential time.
   @exclusivity(unchecked) private var budget: Int
   /// The places of the keys of all maps so far. Each value begins where its key ends.
   @exclusivity(unchecked) var names: [Range<Int>] = []
 
-  /// For each offset, whether the type has asked for the item there. Empty unless decoding is strict.
+  /// For each offset, whether the type has asked for the item there. Empty unless decoding is
+  /// strict.
   @exclusivity(unchecked) var isRead: [Bool] = []
   /// The key to blame if an enumeration now refuses the keys that it has just listed.
   @exclusivity(unchecked) var surplusCase: Range<Int>?
@@ -162,7 +163,7 @@ package final class CBORInput {
     while open > 0 {
       let (kind, argument, end) = try head(at: offset)
       offset = end
-      open = open - 1
+      open -= 1
       switch kind {
       case .bytes, .text: offset += Int(argument)
       case .list: open += Int(argument)

@@ -137,9 +137,9 @@ struct CBORDecoder: Decoder, SingleValueDecodingContainer {
       try item(key).decode(type)
     }
 
-    func nestedContainer<Inner>(keyedBy type: Inner.Type, forKey key: Key) throws
-      -> KeyedDecodingContainer<Inner>
-    {
+    func nestedContainer<Inner>(
+      keyedBy type: Inner.Type, forKey key: Key
+    ) throws -> KeyedDecodingContainer<Inner> {
       try item(key).deeper.container(keyedBy: type)
     }
 

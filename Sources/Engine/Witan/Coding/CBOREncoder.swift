@@ -174,9 +174,9 @@ struct CBOREncoder: Encoder {
       try encoder.add(value, for: key.stringValue)
     }
 
-    func nestedContainer<Inner>(keyedBy type: Inner.Type, forKey key: Key)
-      -> KeyedEncodingContainer<Inner>
-    {
+    func nestedContainer<Inner>(
+      keyedBy type: Inner.Type, forKey key: Key
+    ) -> KeyedEncodingContainer<Inner> {
       superEncoder(forKey: key).container(keyedBy: type)
     }
 

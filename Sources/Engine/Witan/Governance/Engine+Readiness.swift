@@ -1,6 +1,6 @@
 extension Engine {
-  /// Reports to the network that this replica is ready for the pending change, if that waits for it.
-  /// Called in each round, and repeated in some, since the request may be lost.
+  /// Reports to the network that this replica is ready for the pending change, if that waits for
+  /// it. Called in each round, and repeated in some, since the request may be lost.
   mutating func reportReadiness() {
     guard let pending = sessions.governance.pending else { return readiness = nil }
     let awaited = sessions.governance.awaited.first { $0.id == replica.id }

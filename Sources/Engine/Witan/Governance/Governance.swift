@@ -1,5 +1,5 @@
-/// The members and parameters of a network, the keys that may change them, and the change in progress.
-/// It is part of the replicated state.
+/// The members and parameters of a network, the keys that may change them, and the change in
+/// progress. It is part of the replicated state.
 ///
 /// ```
 /// step      lasts until                                          then
@@ -13,9 +13,9 @@
 /// ```
 ///
 /// Nodes report by themselves that they are ready. So no change takes effect that the running nodes
-/// couldn't continue with. The end is a window ahead, so that a replica can't vote beyond it before it has
-/// a stable checkpoint that names it. If both the members and the revision change, the last two steps are
-/// taken twice: first for the members, and then for the parameters.
+/// couldn't continue with. The end is a window ahead, so that a replica can't vote beyond it before
+/// it has a stable checkpoint that names it. If both the members and the revision change, the last
+/// two steps are taken twice: first for the members, and then for the parameters.
 public struct Governance: Hashable, Codable, Sendable {
   /// The sum of the changes that haven't taken effect.
   public struct Pending: Hashable, CanonicalAsCBOR {
@@ -24,9 +24,19 @@ public struct Governance: Hashable, Codable, Sendable {
     public var parameters: Parameters
   }
 
+  /// A change that needs further approvals.
+  public struct OpenChange: Hashable, Sendable {
+    /// Nil if it is too long to be kept. It can still be approved.
+    public let change: NetworkChange?
+    public let approvers: [PublicKey]
+    /// The time after which the oldest of these approvals no longer counts.
+    public let expiry: Timestamp
+  }
+
   private struct Vote: Hashable, Codable {
     let key: PublicKey
-    let change: Digest
+    let digest: Digest
+    var change: NetworkChange?
     let time: Timestamp
   }
 
@@ -43,12 +53,19 @@ public struct Governance: Hashable, Codable, Sendable {
   public static var question: [UInt8] { Directive.prefix }
   /// The number of changes that one key can approve at a time.
   private static let votesPerKey = 4
+  /// The room for the changes in all approvals. Each key gets its share, so that none can make this
+  /// value too long for an answer.
+  private static let openChangeBytes = 24 << 10
+  /// The number of followers in an answer to a client.
+  package static let listedFollowers = 256
   static let leastByteLimit: UInt32 = 4_096
   private static let voteLifetime = Duration.days(7)
 
   public private(set) var members: Membership
   public private(set) var parameters: Parameters
   public private(set) var administrators: [PublicKey]
+  /// In the order of their IDs. A client gets only the first 256.
+  public private(set) var followers: [Member]
   /// Whether only permitted clients are served.
   public private(set) var isRestricted: Bool
   public private(set) var pending: Pending?
@@ -65,18 +82,27 @@ public struct Governance: Hashable, Codable, Sendable {
   /// The digest of the application's last choice.
   private var choice: Digest?
   var abortedRevision: UInt32?
-  /// Grows whenever this value is saved. Replicas that give equal answers therefore have the same version
-  /// of it, and not one from before a change and one from after its reversal.
+  /// Grows whenever this value is saved. Replicas that give equal answers therefore have the same
+  /// version of it, and not one from before a change and one from after its reversal.
   var version: UInt64 = 0
-  /// Whether the migration to the parameters' revision was aborted, so that earlier rules still apply.
+  /// Whether the migration to the parameters' revision was aborted, so that earlier rules still
+  /// apply.
   public var isMigrationAborted: Bool { abortedRevision == parameters.revision }
 
   init(of genesis: Genesis) {
     members = genesis.members
     parameters = genesis.parameters
     administrators = genesis.administrators
+    followers = genesis.followers
     isRestricted = genesis.clients != nil
     hasChanged = parameters.storageQuota > 0
+  }
+
+  /// The value that clients get.
+  var abridged: Governance {
+    var copy = self
+    copy.followers = Array(followers.prefix(Self.listedFollowers))
+    return copy
   }
 
   /// The members once all pending changes have taken effect.
@@ -98,7 +124,8 @@ public struct Governance: Hashable, Codable, Sendable {
 
   // MARK: Steps
 
-  /// The members whose nodes the pending change waits for. A quorum is enough, but all learners are needed.
+  /// The members whose nodes the pending change waits for. A quorum is enough, but all learners are
+  /// needed.
   public var awaited: [Member] {
     guard pending != nil, nextStep == nil else { return [] }
     let late = learners.filter { !ready.contains($0.key) }
@@ -116,8 +143,9 @@ public struct Governance: Hashable, Codable, Sendable {
     guard learners.allSatisfy({ ready.contains($0.key) }),
       Quorum(total: power(next)).isReached(by: power(next.filter { ready.contains($0.key) }))
     else { return nil }
-    // A node ends when it learns of an upgrade that it lacks, and only the next members have said that they
-    // have it. The present ones may be the only holders of the last state, so the members change first.
+    // A node ends when it learns of an upgrade that it lacks, and only the next members have said
+    // that they have it. The present ones may be the only holders of the last state, so the members
+    // change first.
     let isUpgrade =
       pending.parameters.revision != parameters.revision
       || pending.parameters.protocolVersion != parameters.protocolVersion
@@ -132,7 +160,8 @@ public struct Governance: Hashable, Codable, Sendable {
     plannedEnd = SequenceNumber(latest.rawValue / interval * interval)
   }
 
-  /// Passes a sequence at which the epoch may end, and takes the next step of the pending change if it is due.
+  /// Passes a sequence at which the epoch may end, and takes the next step of the pending change if
+  /// it is due.
   mutating func reachEnd(at sequence: SequenceNumber) {
     if let step = nextStep {
       let changed = step.parameters == parameters ? members.parameters : step.parameters
@@ -145,6 +174,7 @@ public struct Governance: Hashable, Codable, Sendable {
         isChoicePending = false
       }
       parameters = step.parameters
+      removeSeatedFollowers()
       if pending == Pending(members: nil, parameters: parameters) { pending = nil }
       ready = []
       hasChanged = true
@@ -155,11 +185,16 @@ public struct Governance: Hashable, Codable, Sendable {
 
   /// Makes the members that the application has named the pending ones.
   ///
-  /// An approved change comes first, and the application must have seen it. Each choice counts only once, or it
-  /// would undo the replacement of a stolen key. Members that can't form an epoch are ignored, equally by all
-  /// replicas (F41).
-  mutating func choose(_ named: [Member], at sequence: SequenceNumber) throws(ImpossibleMembership)
-  {
+  /// An approved change comes first, and the application must have seen it. Each choice counts only
+  /// once, or it would undo the replacement of a stolen key. Members that can't form an epoch are
+  /// ignored, equally by all replicas (F41).
+  mutating func choose(
+    _ named: [Member], at sequence: SequenceNumber
+  ) throws(ImpossibleMembership) {
+    // Otherwise anyone with a stake could take a follower's ID, and so end its feed.
+    let named = named.filter { member in
+      !followers.contains { $0.id == member.id && $0.key != member.key }
+    }
     let digest = SHA256.hash(named.flatMap(\.encoded))
     guard digest != choice, !hasChanged, isChoicePending || pending?.members == nil else { return }
     choice = digest
@@ -174,12 +209,22 @@ public struct Governance: Hashable, Codable, Sendable {
   mutating func seatAtOnce(_ named: [Member]) throws(ImpossibleMembership) {
     guard try Membership(named).members != members.members else { return }
     members = try members.successor(named, parameters: members.parameters)
+    removeSeatedFollowers()
+  }
+
+  /// A follower stays one while it is a learner, in case that change is cancelled. After that, its
+  /// removal as a member must end all its access.
+  private mutating func removeSeatedFollowers() {
+    let members = members.members
+    followers.removeAll { follower in
+      members.contains { ($0.id == follower.id || $0.key == follower.key) && $0 != follower }
+    }
   }
 
   /// Makes these members and parameters the pending ones.
-  private mutating func prepare(_ next: [Member], under settings: Parameters)
-    throws(ImpossibleMembership)
-  {
+  private mutating func prepare(
+    _ next: [Member], under settings: Parameters
+  ) throws(ImpossibleMembership) {
     let before = pending
     let next = try Membership(next).members
     pending = Pending(members: next == members.members ? nil : next, parameters: settings)
@@ -197,7 +242,17 @@ public struct Governance: Hashable, Codable, Sendable {
   // MARK: Approvals
 
   /// The key of each approval that waits for further ones.
-  public var approvers: [PublicKey] { votes.map(\.key) }
+  package var approvers: [PublicKey] { votes.map(\.key) }
+
+  /// The changes that need further approvals, oldest first.
+  public var openChanges: [OpenChange] {
+    var seen: Set<Digest> = []
+    return votes.filter { seen.insert($0.digest).inserted }.map { first in
+      OpenChange(
+        change: first.change, approvers: votes.filter { $0.digest == first.digest }.map(\.key),
+        expiry: first.time + Self.voteLifetime)
+    }
+  }
 
   mutating func approve(_ change: NetworkChange, by key: PublicKey, at now: Timestamp) -> Approval {
     let authorised = administrators + voters.map(\.key)
@@ -210,21 +265,25 @@ public struct Governance: Hashable, Codable, Sendable {
     }
     var changed = self
     do { try changed.apply(change) } catch { return .refused(reason: error.reason) }
-    let vote = Vote(key: key, change: SHA256.hash(change.operation), time: now)
+    let operation = change.operation
+    var vote = Vote(key: key, digest: SHA256.hash(operation), time: now)
+    if operation.count <= Self.openChangeBytes / Self.votesPerKey / authorised.count {
+      vote.change = change
+    }
     votes.removeAll {
-      ($0.key, $0.change) == (key, vote.change) || !authorised.contains($0.key)
+      ($0.key, $0.digest) == (key, vote.digest) || !authorised.contains($0.key)
         || now - $0.time > Self.voteLifetime
     }
     votes.append(vote)
     let own = votes.indices.filter { votes[$0].key == key }
     if own.count > Self.votesPerKey { votes.remove(at: own[0]) }
-    let keys = votes.filter { $0.change == vote.change }.map(\.key)
+    let keys = votes.filter { $0.digest == vote.digest }.map(\.key)
     let power = members.power(of: voters.filter { keys.contains($0.key) }.map(\.id))
     guard
       2 * administrators.count(where: keys.contains) > administrators.count
         || members.quorum.isReached(by: power)
     else { return .counted }
-    changed.votes = votes.filter { $0.change != vote.change }
+    changed.votes = votes.filter { $0.digest != vote.digest }
     self = changed
     return .adopted
   }
@@ -235,8 +294,16 @@ public struct Governance: Hashable, Codable, Sendable {
     return (try? changed.apply(change)).map { changed }
   }
 
+  /// The reason why a change would be refused now, or nil.
+  package func objection(to change: NetworkChange) -> String? {
+    var changed = self
+    do { try changed.apply(change) } catch { return error.reason }
+    return nil
+  }
+
   private mutating func apply(_ change: NetworkChange) throws(Refused) {
-    // The application's choice may wait for a newcomer that never comes, and must not hold up a removal.
+    // The application's choice may wait for a newcomer that never comes, and must not hold up a
+    // removal.
     var next = isChoicePending ? voters : nextMembers
     var settings = pending?.parameters ?? parameters
     func remove(_ id: ReplicaID) throws(Refused) {
@@ -246,8 +313,18 @@ public struct Governance: Hashable, Codable, Sendable {
       next.removeAll { $0.id == id }
     }
     switch change {
-    case .add(let member): next.append(member)
-    case .remove(let id): try remove(id)
+    case .add(let member):
+      if let other = followers.first(where: { ($0.id == member.id) != ($0.key == member.key) }) {
+        throw Refused("the follower \(other.id) has this ID or key; give both of them, or neither")
+      }
+      next.append(member)
+    case .addFollower(let id, let key): return try add(follower: Member(id: id, key: key, power: 0))
+    case .remove(let id):
+      if let index = followers.firstIndex(where: { $0.id == id }) {
+        followers.remove(at: index)
+        guard nextMembers.contains(where: { $0.id == id }) else { return }
+      }
+      try remove(id)
     case .replace(let member):
       try remove(member.id)
       next.append(member)
@@ -279,9 +356,20 @@ public struct Governance: Hashable, Codable, Sendable {
     if pending?.members == nil { choice = nil }
   }
 
-  private func setting(_ values: [String: UInt64], in base: Parameters) throws(Refused)
-    -> Parameters
-  {
+  private mutating func add(follower: Member) throws(Refused) {
+    let nodes = members.members + nextMembers + followers
+    if let other = nodes.first(where: { $0.id == follower.id || $0.key == follower.key }) {
+      throw other == follower ? .idle : Refused("\(other.id) already has this ID or key")
+    }
+    guard followers.count < Bounds.followers else {
+      throw Refused("\(ImpossibleGenesis.followers)")
+    }
+    followers.insert(follower, at: followers.count { $0.id < follower.id })
+  }
+
+  private func setting(
+    _ values: [String: UInt64], in base: Parameters
+  ) throws(Refused) -> Parameters {
     var new = base
     for (name, value) in values.sorted(by: { $0.key < $1.key }) {
       guard Parameters.fields.first(where: { $0.name == name })?.set(&new, value) == true else {

@@ -3,6 +3,10 @@
 public enum NetworkChange: Hashable, Codable, Sendable {
   /// Adds a member. It has no voting power until it has fetched the state.
   case add(Member)
+  /// Lets a node get all blocks and the whole state, without a vote. ``add(_:)`` can make it a
+  /// member later.
+  case addFollower(ReplicaID, key: PublicKey)
+  /// Removes a member or a follower.
   case remove(ReplicaID)
   /// Gives the member with this ID another key or voting power.
   case replace(Member)
@@ -10,7 +14,8 @@ public enum NetworkChange: Hashable, Codable, Sendable {
   case members([Member])
   /// Sets parameters, by the names of ``Parameters/fields``.
   case set([String: UInt64])
-  /// Withdraws the changes of members and parameters that haven't taken effect, and the key's own approvals.
+  /// Withdraws the changes of members and parameters that haven't taken effect, and the key's own
+  /// approvals.
   case cancel
   /// Replaces the administrators.
   case administrators([PublicKey])
@@ -24,8 +29,8 @@ public enum NetworkChange: Hashable, Codable, Sendable {
     .set(["revision": UInt64(clamping: revision)])
   }
 
-  /// The operation with which a key approves the change, as the only one of its request. The result is
-  /// an ``Approval`` in ``CBOR``.
+  /// The operation with which a key approves the change, as the only one of its request. The result
+  /// is an ``Approval`` in ``CBOR``.
   public var operation: [UInt8] { Directive.approve(self).operation }
 }
 
@@ -41,7 +46,8 @@ public enum Approval: Hashable, Codable, Sendable {
 /// A request that the engine executes, and the application never sees.
 package enum Directive: Codable {
   case approve(NetworkChange)
-  /// The sender's node has the state, and a program that can run the pending change with this digest.
+  /// The sender's node has the state, and a program that can run the pending change with this
+  /// digest.
   case ready(Digest)
 
   /// The beginning of the operation. Alone, it is the query for the ``Governance``.
@@ -53,6 +59,13 @@ package enum Directive: Codable {
 extension Request {
   package var isDirective: Bool {
     operations.count == 1 && operations.slice(at: 0).starts(with: Directive.prefix)
+  }
+
+  /// Nil unless the request is a directive that can be decoded.
+  package var directive: Directive? {
+    isDirective
+      ? try? CBOR.decodeStrictly(
+        Directive.self, from: Array(operations[0].dropFirst(Directive.prefix.count))) : nil
   }
 }
 
@@ -68,6 +81,7 @@ extension NetworkChange: CustomStringConvertible {
     }
     return switch self {
     case .add(let member): "add \(text(member))"
+    case .addFollower(let id, let key): "add \(id) \(key.hex) as a follower"
     case .remove(let id): "remove \(id)"
     case .replace(let member): "replace \(text(member))"
     case .members(let all): "members \(all.map(text).joined(separator: ", "))"

@@ -17,9 +17,8 @@ extension SessionTable {
 
   /// Executes a directive, and returns its result.
   mutating func follow(_ request: Request, in header: BlockHeader) -> [UInt8] {
-    let bytes = Array(request.operations[0].dropFirst(Directive.prefix.count))
     var approval = Approval.refused(reason: "the replicas can't decode it")
-    switch try? CBOR.decodeStrictly(Directive.self, from: bytes) {
+    switch request.directive {
     case .approve(.permit(let keys)) where keys.allSatisfy(isListed),
       .approve(.revoke(let keys)) where !keys.contains(where: isListed):
       approval = .refused(reason: "it changes nothing")
@@ -37,10 +36,11 @@ extension SessionTable {
     return (try? CBOR.encode(approval)) ?? []
   }
 
-  /// At a checkpoint, ends the epoch if a change is due, and takes the members that the application has named.
-  mutating func reachEnd(after execution: Execution, named: [Member]?, skipsReadiness: Bool)
-    throws(ImpossibleMembership)
-  {
+  /// At a checkpoint, ends the epoch if a change is due, and takes the members that the application
+  /// has named.
+  mutating func reachEnd(
+    after execution: Execution, named: [Member]?, skipsReadiness: Bool
+  ) throws(ImpossibleMembership) {
     let mayEnd = execution.mayEndEpoch || execution.sequence == governance.plannedEnd
     guard mayEnd || named != nil else { return }
     let before = governance

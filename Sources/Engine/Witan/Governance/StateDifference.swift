@@ -4,26 +4,32 @@ package struct StateDifference: Equatable, Sendable {
   package let checkpoint: SequenceNumber
   /// The first block with different writes or results, if both journals show it.
   package let block: SequenceNumber?
-  /// The first key with different values. It is the engine's if the application's states are equal. It is empty
-  /// if all rows are equal, but one replica has made writes that changed nothing.
+  /// The first key with different values. It is the engine's if the application's states are equal.
+  /// It is empty if all rows are equal, but one replica has made writes that changed nothing.
   package let key: [UInt8]
   package let isApplications: Bool
   /// Its two values; nil where it is absent.
   package let values: [[UInt8]?]
 
   /// Nil if all checkpoints that both have are equal. Throws if a page is missing.
-  package init?(_ one: Succession.Source, _ other: Succession.Source) throws {
+  ///
+  /// Different networks have no checkpoint in common, so their latest certified states are
+  /// compared.
+  package init?(
+    _ one: Succession.Source, _ other: Succession.Source, ofOneNetwork: Bool = true
+  ) throws {
     let (first, second) = (Journal.Recovery(one.records), Journal.Recovery(other.records))
     func latest(_ journal: Journal.Recovery, _ sequence: SequenceNumber) -> CheckpointRecord? {
       journal.images.last { $0.summary.sequence == sequence }
     }
-    let pairs = first.images.map(\.summary.sequence).sorted().compactMap { sequence in
+    var pairs = first.images.map(\.summary.sequence).sorted().compactMap { sequence in
       latest(first, sequence).flatMap { a in latest(second, sequence).map { (a, $0) } }
     }
+    if !ofOneNetwork, let a = first.foundation, let b = second.foundation { pairs = [(a, b)] }
     guard let (a, b) = pairs.first(where: { $0.0.summary != $0.1.summary }) else { return nil }
     checkpoint = a.summary.sequence
     let later = zip(a.trace.reversed(), b.trace.reversed()).map { $0 != $1 }.lastIndex(of: true)
-    block = later.map {
+    block = (ofOneNetwork ? later : nil).map {
       SequenceNumber(a.summary.sequence.rawValue - min(a.summary.sequence.rawValue, UInt64($0)))
     }
     isApplications = a.summary.applicationRoot != b.summary.applicationRoot

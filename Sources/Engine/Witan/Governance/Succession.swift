@@ -1,8 +1,12 @@
-/// The way in which a network continues after it has lost its quorum for good: under a successor genesis,
-/// from what the surviving replicas or their backups still have.
+/// The way in which a network continues after it has lost its quorum for good: under a successor
+/// genesis, from what the surviving replicas or their backups still have.
 ///
-/// Signatures cover the genesis, so that no earlier vote binds a member of the successor, and no client
-/// follows until it gets the new genesis. The state continues with its block numbers, sessions and events.
+/// Signatures cover the genesis, so that no earlier vote binds a member of the successor, and no
+/// client follows until it gets the new genesis. The state continues with its block numbers,
+/// sessions and events.
+///
+/// The successor depends only on the sources. Operators who don't trust each other exchange their
+/// backups, each compute it, and compare its digest.
 public struct Succession {
   /// The remains of a replica. They aren't trusted: all certificates and pages are checked.
   public struct Source {
@@ -36,8 +40,8 @@ public struct Succession {
   private let epoch: Epoch
   /// The latest certified state of which all pages survive, or nil for the first state.
   public let checkpoint: CheckpointSummary?
-  /// The blocks after it that are kept. They include locked ones without a known decision: a client may have
-  /// had their results from replicas that are lost.
+  /// The blocks after it that are kept. They include locked ones without a known decision: a client
+  /// may have had their results from replicas that are lost.
   public var blocks: [Block] = []
   /// The last block that is known to be decided. Later ones may be, too.
   public package(set) var lastKnown: SequenceNumber
@@ -47,7 +51,8 @@ public struct Succession {
   /// The last block that is kept.
   public var lastKept: SequenceNumber { blocks.last?.header.height ?? checkpoint?.sequence ?? 0 }
 
-  /// Chooses what to keep, and changes nothing. `trusted` is the checkpoint from which the sources started.
+  /// Chooses what to keep, and changes nothing. `trusted` is the checkpoint from which the sources
+  /// started.
   public init(
     of genesis: Genesis, from trusted: TrustedCheckpoint? = nil, sources: [Source],
     scheme: SignatureScheme = .ed25519
@@ -99,17 +104,18 @@ public struct Succession {
     }
   }
 
-  /// Checks the certificates of the verifier's latest epoch, and returns the change to the next one.
-  private static func check(_ sources: [Source], _ verifier: Verifier) throws(Failure)
-    -> EpochChange?
-  {
+  /// Checks the certificates of the verifier's latest epoch, and returns the change to the next
+  /// one.
+  private static func check(
+    _ sources: [Source], _ verifier: Verifier
+  ) throws(Failure) -> EpochChange? {
     var change: EpochChange?
     // The blocks by sequence, and the epoch's last state at zero.
     var history: [SequenceNumber: (source: Int, digest: Digest)] = [:]
     for (index, source) in sources.enumerated() {
-      func add(_ digest: Digest, at sequence: SequenceNumber, unless fault: (some Error)?)
-        throws(Failure)
-      {
+      func add(
+        _ digest: Digest, at sequence: SequenceNumber, unless fault: (some Error)?
+      ) throws(Failure) {
         guard fault == nil else { throw .unverifiable(index) }
         if let other = history.updateValue((index, digest), forKey: sequence),
           other.digest != digest
@@ -170,19 +176,20 @@ public struct Succession {
     }
   }
 
-  /// Throws if the kept blocks belong to another application, which would refuse their requests and so
-  /// drop commands that were acknowledged. A certified state alone is copied without an application.
+  /// Throws if the kept blocks belong to another application, which would refuse their requests and
+  /// so drop commands that were acknowledged. A certified state alone is copied without an
+  /// application.
   package func check(_ application: Deployment) throws(OtherApplication) {
     if !blocks.isEmpty { try genesis.expect(application: application.settings.name) }
   }
 
-  /// Executes the kept blocks with the present application, and returns the successor's genesis with the
-  /// journal from which a replica starts. `save` gets all pages of the state.
+  /// Executes the kept blocks with the present application, and returns the successor's genesis
+  /// with the journal from which a replica starts. `save` gets all pages of the state.
   ///
-  /// `application` is in its first state. `members` are by default the last ones, and `adjust` may change
-  /// the parameters.
+  /// `application` is in its first state. `members` are by default the last ones, and `adjust` may
+  /// change the parameters.
   public func perform(
-    with application: Deployment, members: [Member]? = nil, at timeOfDay: Timestamp,
+    with application: Deployment, members: [Member]? = nil,
     adjusting adjust: (inout Parameters) -> Void = { _ in }, saving save: (Page) throws -> Void
   ) throws -> (genesis: Genesis, journal: [Journal.Record]) {
     try check(application)
@@ -195,7 +202,7 @@ public struct Succession {
     }
     guard checkpoint.map({ hosted.install($0) }) ?? (application.root == genesis.applicationRoot)
     else { throw Host.Failure.otherState }
-    var timestamp = max(timeOfDay, checkpoint?.timestamp ?? 0)
+    var timestamp = checkpoint?.timestamp ?? genesis.timestamp
     for block in blocks {
       if let missing = sessions.governance.parameters.missingSupport(
         ofRevision: application.settings.revision) ?? hosted.latest.missingSupport
@@ -218,19 +225,24 @@ public struct Succession {
     {
       throw missing
     }
+    let members = members ?? governance.voters
+    let followers = governance.followers.filter { follower in
+      !members.contains { $0.id == follower.id || $0.key == follower.key }
+    }
     var successor = try Genesis(
-      name: genesis.name, members: members ?? governance.voters,
+      name: genesis.name, members: members,
       parameters: parameters, applicationName: genesis.applicationName,
       applicationRoot: genesis.applicationRoot, applicationData: genesis.applicationData,
       timestamp: timestamp, administrators: governance.administrators,
-      clients: governance.isRestricted ? [] : nil)
+      clients: governance.isRestricted ? [] : nil, followers: followers)
     sessions.governance.succeed(with: successor)
     sessions.saveGovernance()
     sessions.flush()
     guard let state = hosted.freeze(asksForMembers: false)?.state, reader.failures == 0 else {
       throw StateFault.storeLost
     }
-    // As single trees, so that the roots don't depend on the checkpoint from which the blocks were executed.
+    // Export each state as a single tree, so that the roots don't depend on the checkpoint from
+    // which the blocks were executed.
     let roots = try [state, sessions.state].map { try $0.export(save) }
     // No number of a known block is used again.
     let summary = CheckpointSummary(

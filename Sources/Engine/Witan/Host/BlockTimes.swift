@@ -1,10 +1,11 @@
-/// Measures how much longer than necessary each block takes from its proposal to its execution, and how
-/// long its changes take to save.
+/// Measures how much longer than necessary each block takes from its proposal to its execution, and
+/// how long its changes take to save.
 ///
 /// A large block also occupies the network and the journal, which a host can't time separately. But
 /// whatever of this delays other clients shows in the block's own duration.
 struct BlockTimes: Sendable {
-  /// The shortest recent duration, which is that of round trips and syncs. It rises slowly, as they may.
+  /// The shortest recent duration, which is that of round trips and syncs. It rises slowly, as they
+  /// may.
   private(set) var shortest: Micros?
   private(set) var lastExecution: Micros = 0
   /// The times and sizes of recent saves. Each later one halves them.
@@ -12,8 +13,8 @@ struct BlockTimes: Sendable {
   /// The changes since the last checkpoint.
   var changedBytes = 0
 
-  /// The time by which a block exceeds the shortest duration. Blocks overlap, so only the time since the
-  /// previous execution counts.
+  /// The time by which a block exceeds the shortest duration. Blocks overlap, so only the time
+  /// since the previous execution counts.
   mutating func delay(ofBlockProposedAt proposal: Micros?, executedAt now: Micros) -> Micros {
     defer { lastExecution = now }
     guard let proposal else { return 0 }
@@ -27,8 +28,8 @@ struct BlockTimes: Sendable {
     saves = (saves.time / 2 + time, saves.bytes / 2 + UInt64(bytes))
   }
 
-  /// The time that saving these changes will take. A small save mostly waits for its sync, which no request
-  /// has caused, so a byte takes a microsecond at most.
+  /// The time that saving these changes will take. A small save mostly waits for its sync, which no
+  /// request has caused, so a byte takes a microsecond at most.
   func timeToSave(_ bytes: Int) -> Micros {
     min(saves.time * UInt64(bytes) / max(1, saves.bytes), Micros(UInt64(bytes)))
   }

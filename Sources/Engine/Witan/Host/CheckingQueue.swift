@@ -1,15 +1,18 @@
 /// Decides in which order received frames are checked, and on which thread.
 ///
-/// Waking two threads takes longer than a few signatures. And votes that are checked one after the other
-/// reach their quorum before the last ones are checked. So the replica's thread checks small frames itself,
-/// up to an allowance for each turn. A turn lasts until the host has no further action.
+/// Waking two threads takes longer than a few signatures. And votes that are checked one after the
+/// other reach their quorum before the last ones are checked. So the replica's thread checks small
+/// frames itself, up to an allowance for each turn. A turn lasts until the host has no further
+/// action.
 ///
-/// The other threads work in order of arrival, so they get only a few milliseconds of work in advance, and
-/// one sender can't occupy all of them. Everything else waits in the inbox, where senders take turns.
+/// The other threads work in order of arrival, so they get only a few milliseconds of work in
+/// advance, and one sender can't occupy all of them. Everything else waits in the inbox, where
+/// senders take turns.
 struct CheckingQueue: Sendable {
   /// The number of votes in the allowance. Other frames count as several.
   private static let allowance = 64
-  /// The size of a frame that needs no other thread, and of a vote, with their overhead in the inbox.
+  /// The size of a frame that needs no other thread, and of a vote, with their overhead in the
+  /// inbox.
   private static let smallFrame = 4_096 + InboxRoom.overhead
   private static let voteFrame = 2 + SignedStatement.encodedSize + InboxRoom.overhead
   /// Enough signatures that a thread doesn't run out of work during a turn.
@@ -24,7 +27,8 @@ struct CheckingQueue: Sendable {
   private(set) var inbox: Inbox<[UInt8]>?
   private(set) var isUsed = false
   private var epoch: Epoch = 0
-  /// The frames for other threads that this turn has gathered, and the number of them in each action.
+  /// The frames for other threads that this turn has gathered, and the number of them in each
+  /// action.
   private var gathered: ArraySlice<Unchecked> = []
   private var share = 1
   /// The load of the frames that are gathered or being checked: in all, and by sender.
@@ -86,9 +90,7 @@ struct CheckingQueue: Sendable {
   /// The next frame of a sender that doesn't rest, and for which some thread has room.
   private mutating func take(
     _ accounts: inout WorkAccounts, _ backlogs: [WorkAccount.Owner: Int], at now: Micros
-  )
-    -> Inbox<[UInt8]>.Taken?
-  {
+  ) -> Inbox<[UInt8]>.Taken? {
     guard inbox?.isEmpty == false else { return nil }
     let hasAllowance = allowanceLeft > 0
     let hasRoom =
@@ -106,7 +108,8 @@ struct CheckingQueue: Sendable {
     }
   }
 
-  /// Returns the action for a frame, or gathers it. The replica's thread never checks for a heavy sender.
+  /// Returns the action for a frame, or gathers it. The replica's thread never checks for a heavy
+  /// sender.
   private mutating func begin(_ unchecked: Unchecked, isVote: Bool, isHeavy: Bool) -> HostAction? {
     let size = unchecked.frame.count + InboxRoom.overhead
     let isAlone = loads[unchecked.owner] == nil
@@ -148,18 +151,19 @@ extension Inbox.Source {
 }
 
 extension CheckingQueue {
-  /// The work of a check, as far as the frame's kind and size show it. A client's frame has one signature. That
-  /// of a replica may be full of them, up to those of a usual block.
-  static func work(on frame: [UInt8], from source: Inbox<[UInt8]>.Source, among members: Int)
-    -> Micros
-  {
+  /// The work of a check, as far as the frame's kind and size show it. A client's frame has one
+  /// signature. That of a replica may be full of them, up to those of a usual block.
+  static func work(
+    on frame: [UInt8], from source: Inbox<[UInt8]>.Source, among members: Int
+  ) -> Micros {
     var signatures = 1
     if !source.isClient, frame.count > 1,
       let kind = frame[1] == Message.compactTag ? .prePrepare : StatementKind(rawValue: frame[1]),
       kind != .chunk
     {
       // The requests of a decided block aren't checked.
-      signatures = min(kind == .decision ? members : 256, max(1, frame.count / 128))
+      signatures = min(
+        kind == .decision || kind == .feed ? members : 256, max(1, frame.count / 128))
     }
     return WorkAccounts.signatureWork * UInt64(signatures)
       + WorkAccounts.work(forBytes: frame.count)

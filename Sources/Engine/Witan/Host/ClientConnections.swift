@@ -1,11 +1,13 @@
 /// The connections over which clients expect replies, by the digests of their requests.
 ///
-/// Anyone with a client's request, as from a receipt, can repeat it, and must neither take its reply away
-/// nor see later ones. So each connection gets one reply to each request that it delivered, and no other.
+/// Anyone with a client's request, as from a receipt, can repeat it, and must neither take its
+/// reply away nor see later ones. So each connection gets one reply to each request that it
+/// delivered, and no other.
 struct ClientConnections {
   /// Beyond this number the oldest is forgotten.
   static let requestsPerConnection = 256
-  /// Machines share this number of requests. Beyond its machine's share, a connection's oldest one is forgotten.
+  /// Machines share this number of requests. Beyond its machine's share, a connection's oldest one
+  /// is forgotten.
   static let requestLimit = Mempool.countLimit
 
   /// The unanswered requests of each connection, oldest first.

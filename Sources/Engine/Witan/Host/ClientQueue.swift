@@ -1,5 +1,5 @@
-/// A bounded queue for the work of clients. Machines take turns, so further connections get a machine no
-/// further service. Within its turns, its connections take turns.
+/// A bounded queue for the work of clients. Machines take turns, so further connections get a
+/// machine no further service. Within its turns, its connections take turns.
 ///
 /// A connection may fill half of the free room, and a machine three quarters.
 struct ClientQueue<Item: Sendable>: Sendable {

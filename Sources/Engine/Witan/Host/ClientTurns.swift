@@ -1,8 +1,9 @@
 /// The default order of proposals, and that of the solver's work.
 ///
-/// Keys cost nothing, so the senders of requests take turns first: the next request is from the machine or
-/// member that has been served least. Within a sender's turns its clients take turns, each with its oldest
-/// request. A flood under any number of keys delays another machine by one request per turn.
+/// Keys cost nothing, so the senders of requests take turns first: the next request is from the
+/// machine or member that has been served least. Within a sender's turns its clients take turns,
+/// each with its oldest request. A flood under any number of keys delays another machine by one
+/// request per turn.
 public struct ClientTurns: RequestQueue {
   private struct Position {
     let handle: FairQueue<Digest>.Handle
@@ -20,15 +21,18 @@ public struct ClientTurns: RequestQueue {
 
   /// A request up to this size takes one turn, a larger one takes several.
   private static let turn = 1_024
-  /// Beyond this number, senders without requests are forgotten, even if they were served more than others.
+  /// Beyond this number, senders without requests are forgotten, even if they were served more than
+  /// others.
   private static let senderLimit = 2_048
 
-  /// In order of arrival. There are few: one for each machine or member that has sent requests lately.
+  /// In order of arrival. There are few: one for each machine or member that has sent requests
+  /// lately.
   private var senders: [Sender] = []
   /// The service with which a new sender begins: that of the last one before its turn.
   private var present = 0
   private var positions: [Digest: Position] = [:]
-  /// The sender that has all waiting requests of a client. They can run only in the order of their numbers.
+  /// The sender that has all waiting requests of a client. They can run only in the order of their
+  /// numbers.
   private var owners: [PublicKey: WorkAccount.Owner] = [:]
 
   public init() {}
@@ -45,8 +49,9 @@ public struct ClientTurns: RequestQueue {
     positions[request.digest] = Position(handle: handle, size: size, client: request.client)
   }
 
-  public mutating func append(_ request: Request, from sender: WorkAccount.Owner, rulings: Rulings)
-  {
+  public mutating func append(
+    _ request: Request, from sender: WorkAccount.Owner, rulings: Rulings
+  ) {
     append(request, from: sender)
   }
 
@@ -82,7 +87,8 @@ public struct ClientTurns: RequestQueue {
     return chosen
   }
 
-  /// Charges a sender for further service, in the unit of sizes. It counts only while some request waits.
+  /// Charges a sender for further service, in the unit of sizes. It counts only while some request
+  /// waits.
   mutating func charge(_ cost: Int, to sender: WorkAccount.Owner) {
     guard !positions.isEmpty else { return }
     senders[index(of: sender)].served += cost

@@ -1,8 +1,8 @@
-/// The blocks that a replica had locked before its restart, without a decision in its journal. It may have executed
-/// them and replied to their clients. Or they may never be decided.
+/// The blocks that a replica had locked before its restart, without a decision in its journal. It
+/// may have executed them and replied to their clients. Or they may never be decided.
 ///
-/// Until its state has reached them, the replica answers no fast read. It must still serve requests: in an idle
-/// network, only those lead to further blocks.
+/// Until its state has reached them, the replica answers no fast read. It must still serve
+/// requests: in an idle network, only those lead to further blocks.
 struct DoubtfulBlocks: Sendable {
   let last: SequenceNumber
   /// The highest request number of each client in them.
@@ -18,7 +18,8 @@ struct DoubtfulBlocks: Sendable {
     }
   }
 
-  /// The highest number of a client that may have run, although the state after a block doesn't show it.
+  /// The highest number of a client that may have run, although the state after a block doesn't
+  /// show it.
   func lastNumber(of client: PublicKey, after executed: SequenceNumber) -> UInt64? {
     executed < last ? numbers[client] : nil
   }

@@ -1,6 +1,6 @@
 /// The reasons for a block without requests: a deadline of the application, and writes that no
-/// checkpoint covers. Each empty block is followed by a checkpoint, so that one is enough for both. A
-/// change of the network and a rejoining member need a window of blocks.
+/// checkpoint covers. Each empty block is followed by a checkpoint, so that one is enough for both.
+/// A change of the network and a rejoining member need a window of blocks.
 struct EmptyBlocks: Sendable {
   var deadline: Timestamp?
   /// The times at which the first and the last block since the latest checkpoint were executed.
@@ -14,10 +14,17 @@ extension Engine {
     replica.proposer.demand.needsBlock = false
   }
 
-  /// Called in each round, which bounds the rate of empty blocks.
+  /// The block that a change of the network, or a rejoining member, waits for. Up to there, empty
+  /// blocks fill the pipeline: one at a time would take minutes between continents.
+  var lastAwaitedBlock: SequenceNumber {
+    max(sessions.governance.plannedEnd, replica.lastHastyBlock)
+  }
+
+  /// Called in each round, which bounds the rate of other empty blocks.
   mutating func assessNeedForBlock() {
     var demand = replica.proposer.demand
     demand.needsBlock = needsBlock()
+    demand.lastEmptyBlock = demand.needsBlock && demand.ready == 0 ? lastAwaitedBlock : 0
     if demand != replica.proposer.demand { feed(.demand(demand)) }
   }
 

@@ -2,8 +2,8 @@
 extension Engine {
   package mutating func isRedundant(_ vote: SignedStatement) -> Bool { replica.isRedundant(vote) }
 
-  /// Whether the frames of replicas are dropped: the records that they cause would fill the memory. The
-  /// replica catches up later.
+  /// Whether the frames of replicas are dropped: the records that they cause would fill the memory.
+  /// The replica catches up later.
   package var isStalled: Bool { isDiskHanging || isDiskFull && diskBusySince != nil }
 
   var isDiskHanging: Bool { diskBusySince.map { now.uptime - $0 > .seconds(5) } ?? false }
@@ -22,10 +22,17 @@ extension Engine {
       owner = .replica(id)
     }
     accounts.recordFrame(of: frame.count, from: owner, at: now.uptime)
-    if !checks.add(frame, from: source, on: machine, to: &replica) {
+    if !admits(frame, from: source) || !checks.add(frame, from: source, on: machine, to: &replica) {
       accounts.recordWaste(of: frame.count, from: owner)
       droppedFrames &+= 1
     }
+  }
+
+  private mutating func admits(_ frame: [UInt8], from source: Inbox<[UInt8]>.Source) -> Bool {
+    guard case .replica(let peer) = source, let direction = Feed.direction(of: frame) else {
+      return true
+    }
+    return replica.admits(direction, bytes: frame.count, from: peer, at: now.uptime)
   }
 
   mutating func receive(_ checked: Checked) {
@@ -63,7 +70,11 @@ extension Engine {
     switch message.value {
     // Charged as a forwarded request.
     case .request: break
-    // The replica accepts only a bounded number of these for each block, or for each of its own questions.
+    // A follower has an allowance instead of rests, which would hold up the lane that it shares
+    // with others.
+    case .feed: accounts.record(work, of: member, at: now.uptime)
+    // The replica accepts only a bounded number of these for each block, or for each of its own
+    // questions.
     case .prePrepare, .compactPrePrepare, .fetchRequests, .prepare, .commit, .block, .decision,
       .chunk:
       guard effects.hasRefused else { return accounts.record(work, of: member, at: now.uptime) }
@@ -71,7 +82,8 @@ extension Engine {
     // A new-view may name the view-changes of a whole quorum, which the replica then fetches.
     case .viewChange where message.isRelayed && !effects.hasRefused:
       accounts.record(work, of: member, at: now.uptime)
-    // Each turn ends with one of these from every member. If they rested for it, the new view would time out.
+    // Each turn ends with one of these from every member. If they rested for it, the new view would
+    // time out.
     case .viewChange where isForPresentChange(message.value),
       .newView where isForPresentChange(message.value):
       accounts.record(work, of: member, at: now.uptime)
@@ -92,6 +104,13 @@ extension Engine {
     case .prePrepare(let sealed), .block(let sealed): bytes = sealed.body.footprint
     case .decision(let sealed): bytes = sealed.body.block.footprint
     case .chunk(let sealed): bytes = sealed.body.byteCount
+    // A member must not avoid its rests by asking as a follower would.
+    case .feed(let sealed) where replica.members.seat(of: member) != nil:
+      switch sealed.body.content {
+      case .decision(let decision): bytes = decision.block.footprint
+      case .chunk(let chunk): bytes = chunk.byteCount
+      default: return
+      }
     // Not the member, but the clients have caused this one.
     case .compactPrePrepare(let sealed):
       for request in sealed.body.included {

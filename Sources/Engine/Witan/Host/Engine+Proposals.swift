@@ -9,8 +9,9 @@ struct IncompleteProposal: Sendable {
   private(set) var missing: [Digest: Int] = [:]
   private(set) var footprint = 0
 
-  fileprivate init(_ proposal: Sealed<CompactBlock>, as message: Verified<Message>, at now: Micros)
-  {
+  fileprivate init(
+    _ proposal: Sealed<CompactBlock>, as message: Verified<Message>, at now: Micros
+  ) {
     self.message = message
     signed = proposal.signed
     arrival = now
@@ -26,8 +27,9 @@ struct IncompleteProposal: Sendable {
   }
 }
 
-/// Proposals by digest. Clients send their requests to all members, so the leader needn't send them again. The
-/// replica knows only whole proposals: the engine compacts them at the leader, and completes them at the backups.
+/// Proposals by digest. Clients send their requests to all members, so the leader needn't send them
+/// again. The replica knows only whole proposals: the engine compacts them at the leader, and
+/// completes them at the backups.
 extension Engine {
   /// The time for which a backup expects a missing request from its client.
   private static let requestPatience = Micros.milliseconds(10)
@@ -76,8 +78,8 @@ extension Engine {
     {
       return incomplete.append(new)
     }
-    // Each member leads some later view, and must not fill the memory with its proposals. An answer with all
-    // requests needs none.
+    // Each member leads some later view, and must not fill the memory with its proposals. An answer
+    // with all requests needs none.
     effects.hasRefused = true
     if statement.view >= replica.view, statement.sequence > replica.executed,
       statement.epoch == replica.epoch

@@ -1,13 +1,14 @@
 /// The pending queries: bounded, and fair between machines and their connections (F46).
 ///
-/// The thread that answers gets only a few milliseconds of work in advance. Other queries wait here, where
-/// machines take turns by the work that their latest queries have caused. Queries aren't counted by key,
-/// since another connection may replay a client's old queries.
+/// The thread that answers gets only a few milliseconds of work in advance. Other queries wait
+/// here, where machines take turns by the work that their latest queries have caused. Queries
+/// aren't counted by key, since another connection may replay a client's old queries.
 struct Queries: Sendable {
   /// The maximum number and size of the waiting queries.
   static let limit = 1_024
   static let byteLimit = 4 << 20
-  /// The number of queries in progress, of which a machine gets half. Each answer may have a large proof.
+  /// The number of queries in progress, of which a machine gets half. Each answer may have a large
+  /// proof.
   static let openLimit = 16
   /// The expected work in progress from which a machine waits. All wait at twice as much.
   private static let workLimit = Micros.milliseconds(2)
@@ -113,8 +114,8 @@ extension Engine {
     }
   }
 
-  /// Forwards a query to the application. A fast read uses the executed state, never proposals (F48). A
-  /// certified or attested read uses the latest certified state.
+  /// Forwards a query to the application. A fast read uses the executed state, never proposals
+  /// (F48). A certified or attested read uses the latest certified state.
   private mutating func begin(_ entry: ClientQueue<Query>.Entry) {
     let query = entry.item
     let connection = entry.connection
@@ -136,7 +137,8 @@ extension Engine {
         ? .attested : .certified(stable, knownEpoch: query.knownEpoch)
       summary = stable.summary
     }
-    // The client would ignore the answer, and a former member must not repeat the queries that it saw.
+    // The client would ignore the answer, and a former member must not repeat the queries that it
+    // saw.
     if !basis.hasProof, query.knownEpoch < replica.epoch {
       return refuse(query, .stale, on: connection)
     }
@@ -147,23 +149,24 @@ extension Engine {
     if query.mode == .fast, isTraced { outputs.append(.fastRead(replica.epoch)) }
     guard query.mode != .fast || query.content != Governance.question else {
       return answer(
-        ticket, QueryResult(try? CBOR.encode(sessions.governance), at: replica.executed))
+        ticket, QueryResult(try? CBOR.encode(sessions.governance.abridged), at: replica.executed))
     }
     ask(.query(ticket, query.content, under: summary))
   }
 
   /// Whether the executed state may answer a fast read.
   ///
-  /// It must not be older than what this replica may have executed in an earlier run, because clients may have
-  /// its replies to those blocks. Nor may it be older than the stable checkpoint, which a new member may not
-  /// have fetched yet. If the epoch may have ended with it, other members may have written since.
+  /// It must not be older than what this replica may have executed in an earlier run, because
+  /// clients may have its replies to those blocks. Nor may it be older than the stable checkpoint,
+  /// which a new member may not have fetched yet. If the epoch may have ended with it, other
+  /// members may have written since.
   private var hasLatestState: Bool {
     replica.executed >= max(executedBefore, doubtful.last, replica.position.low)
       && replica.position.continues(after: replica.executed)
   }
 
-  /// Whether the state is as recent as any that this replica has had. A locked block that a later view has dropped
-  /// was never executed.
+  /// Whether the state is as recent as any that this replica has had. A locked block that a later
+  /// view has dropped was never executed.
   var hasReachedEarlierState: Bool {
     let next = replica.executed.next
     guard replica.executed < doubtful.last else { return replica.executed >= executedBefore }
@@ -184,8 +187,9 @@ extension Engine {
 
   /// Clients can't verify answers of a non-member. It sends only epoch changes, which are
   /// certified: a client may know none of the present members.
-  private mutating func send(_ body: AnswerBody, at sequence: SequenceNumber, on connection: UInt64)
-  {
+  private mutating func send(
+    _ body: AnswerBody, at sequence: SequenceNumber, on connection: UInt64
+  ) {
     guard replica.ownSeat != nil || !body.lineage.isEmpty else { return }
     let answer = replica.seal(.answer, body, view: replica.view, sequence: sequence)
     add(.act(.answer(answer, to: [connection])))
@@ -210,8 +214,8 @@ extension Engine {
       // A further block was executed while the query waited.
       outcome = .refused(.notServing)
     } else if ticket.epoch != replica.epoch, !basis.hasProof {
-      // The epoch ended while another thread answered. Under the signature of a member of the new epoch, the
-      // old state would count as one of that epoch.
+      // The epoch ended while another thread answered. Under the signature of a member of the new
+      // epoch, the old state would count as one of that epoch.
       outcome = .refused(.stale)
     } else if case .result(let bytes) = outcome, bytes.count > Bounds.replyBytes {
       outcome = .refused(.resultTooLong)

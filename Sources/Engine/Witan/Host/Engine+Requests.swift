@@ -19,7 +19,8 @@ extension Engine {
     }
     switch sessions.judge(request, at: replica.executed.next) {
     case .run:
-      // A request that comes too early in its block doesn't run, and would take its place without paying a fee.
+      // A request that comes too early in its block doesn't run, and would take its place without
+      // paying a fee.
       guard acceptsEarlyRequests || sessions.isInOrder(request) else {
         return refuse(request, .outOfOrder, isForwarded)
       }
@@ -50,8 +51,8 @@ extension Engine {
     }
   }
 
-  /// Refuses requests if too many wait for a solver. Call it when the application has seen all offers, so
-  /// that it doesn't hit those that are admitted at once.
+  /// Refuses requests if too many wait for a solver. Call it when the application has seen all
+  /// offers, so that it doesn't hit those that are admitted at once.
   mutating func shedOffers() {
     while let last = mempool.makeRoom() { shed(last) }
   }
@@ -88,8 +89,8 @@ extension Engine {
     }
   }
 
-  /// Whether the state lacks blocks that this replica has replied to, or that are certified. Such a state can't
-  /// justify a refusal: the request may have run in one of them.
+  /// Whether the state lacks blocks that this replica has replied to, or that are certified. Such a
+  /// state can't justify a refusal: the request may have run in one of them.
   private var hasOutdatedSessions: Bool {
     max(replica.executed, lastApplied) < max(executedBefore, replica.position.low)
   }
@@ -168,8 +169,8 @@ extension Engine {
 
   // MARK: Replies
 
-  /// Divides the time that a block took among the senders of its requests, by their costs. `time` is that of
-  /// its execution, which unlike the costs includes pure computation.
+  /// Divides the time that a block took among the senders of its requests, by their costs. `time`
+  /// is that of its execution, which unlike the costs includes pure computation.
   mutating func charge(for execution: Execution, with result: ExecutionResult, time: Micros) {
     let isKept = replica.window.keeps(execution.sequence)
     let proposedAt = isKept ? replica.window[execution.sequence].proposedAt : nil
@@ -189,7 +190,8 @@ extension Engine {
       case .machine: break
       }
       guard let (owner, wasForwarded) = sender else { continue }
-      // A client that gives each member other requests would otherwise get the share of a client from each.
+      // A client that gives each member other requests would otherwise get the share of a client
+      // from each.
       let factor = wasForwarded ? UInt64(replica.members.count) : 1
       accounts.charge(executed: request, work: work * factor, to: owner, at: now.uptime)
     }

@@ -124,12 +124,13 @@ extension Engine {
     add(.rebase(summary))
     let next = checkpoint.endsEpoch ? checkpoint.members : nil
     feed(.saved(CheckpointRecord(summary: summary, nextMembers: next, trace: checkpoint.trace)))
-    if summary.plannedEnd > 0 { assessNeedForBlock() }
+    if lastAwaitedBlock > sequence { assessNeedForBlock() }
   }
 
   // MARK: Transfers
 
-  /// A member gets as many reads at once as a transfer asks for, so that it can't crowd out another one.
+  /// A member gets as many reads at once as a transfer asks for, so that it can't crowd out another
+  /// one.
   mutating func serve(_ ticket: ChunkTicket) {
     guard reads.count(of: ticket.replica) < StateTransfer.breadth else { return }
     reads.add(0, of: ticket.replica)
@@ -184,6 +185,7 @@ extension Engine {
   private mutating func replaceState(by table: SessionTable, saved summary: CheckpointSummary?) {
     sessions = table
     lastApplied = 0
+    admitFollowers(asOf: summary?.sequence ?? 0)
     executing = nil
     unsaved = []
     saved = summary

@@ -13,7 +13,8 @@ package struct Engine: Sendable {
     case rewind
   }
 
-  /// A step of the replica, before the gate delays it. The simulator checks these against the specification.
+  /// A step of the replica, before the gate delays it. The simulator checks these against the
+  /// specification.
   package enum Output: Sendable {
     case record(Journal.Record)
     case message(Message, to: ReplicaID?)
@@ -66,15 +67,16 @@ package struct Engine: Sendable {
   var refusals: (bodies: [ReplyBody], sequence: SequenceNumber) = ([], 0)
   /// The limits of the next block.
   private var room = (count: 0, bytes: 0)
-  /// The last sequence that is known to have been executed, also before this run or before the state was
-  /// replaced. Clients may have received replies up to there.
+  /// The last sequence that is known to have been executed, also before this run or before the
+  /// state was replaced. Clients may have received replies up to there.
   var executedBefore: SequenceNumber
   let doubtful: DoubtfulBlocks
   /// Whether a chained request is accepted before the one that it follows has run.
   var acceptsEarlyRequests = true
   /// The leader's proposals of which some requests are missing, oldest first.
   var incomplete: [IncompleteProposal] = []
-  /// The last block that was applied to the present sessions. At a checkpoint, the replica counts it a little later.
+  /// The last block that was applied to the present sessions. At a checkpoint, the replica counts
+  /// it a little later.
   var lastApplied: SequenceNumber = 0
 
   // Claims.
@@ -132,6 +134,7 @@ package struct Engine: Sendable {
     outputs += [
       .adopted(replica.position), .installed(lastBlock: replica.lastBlock, replica.executed),
     ]
+    admitFollowers(asOf: replica.executed)
     self.replica.timeOfDay = now.timeOfDay
     self.replica.start(at: now.uptime, nonce: nonce, into: &effects)
     performEffects()
@@ -142,6 +145,12 @@ package struct Engine: Sendable {
   var hasReports: Bool {
     get { effects.hasReports }
     set { effects.hasReports = newValue }
+  }
+
+  /// A restart takes the state back to a checkpoint, in which a removed follower may still be
+  /// listed.
+  mutating func admitFollowers(asOf sequence: SequenceNumber) {
+    replica.feeding.admitted = sequence >= executedBefore ? sessions.governance.followers : []
   }
 
   // MARK: Steps
@@ -344,7 +353,8 @@ package struct Engine: Sendable {
 
   // MARK: The application's responses
 
-  /// `time` has passed since the previous event, which is how long an execution on this thread took.
+  /// `time` has passed since the previous event, which is how long an execution on this thread
+  /// took.
   mutating func respond(_ response: Response, after time: Micros = 0) {
     switch response {
     case .admitted(let digest):
@@ -388,6 +398,7 @@ package struct Engine: Sendable {
     guard let replies = checked({ plan.finish(with: result, &$0.sessions) }) else { return }
     executedBefore = max(executedBefore, execution.sequence)
     lastApplied = execution.sequence
+    admitFollowers(asOf: execution.sequence)
     if isTraced { outputs.append(.executed(execution.header)) }
     charge(for: execution, with: result, time: time)
     reply(replies, at: execution.sequence)

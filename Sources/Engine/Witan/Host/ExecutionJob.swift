@@ -1,5 +1,5 @@
-/// The execution of a block on a copy of the application. It can run on another thread, so that no vote waits for a
-/// command, or for the pages that it reads.
+/// The execution of a block on a copy of the application. It can run on another thread, so that no
+/// vote waits for a command, or for the pages that it reads.
 ///
 /// ```
 /// let job = host.begin(execution)      // instead of `respond(to:)`
@@ -20,7 +20,8 @@ public struct ExecutionJob: Sendable {
   fileprivate var application: Deployment
   fileprivate let generation: UInt64
 
-  /// With a monotonic `clock`, clients are charged for the measured time, and otherwise for an estimate.
+  /// With a monotonic `clock`, clients are charged for the measured time, and otherwise for an
+  /// estimate.
   public consuming func run(clock: () -> Duration = { .zero }) -> Done {
     let began = clock()
     var result = application.result(of: execution)
@@ -31,7 +32,8 @@ public struct ExecutionJob: Sendable {
 }
 
 extension Host {
-  /// The job for a delegated `.execute` question. Nil if the state was replaced after the question was asked.
+  /// The job for a delegated `.execute` question. Nil if the state was replaced after the question
+  /// was asked.
   public mutating func begin(_ execution: Execution) -> ExecutionJob? {
     guard execution.sequence == hosted.executed.next else { return nil }
     var application = hosted.latest
@@ -42,17 +44,21 @@ extension Host {
       execution: execution, application: application, generation: hosted.generation)
   }
 
-  /// Takes over the changes of a job, and returns the response to report at once. Nil if the state was replaced meanwhile.
+  /// Takes over the changes of a job, and returns the response to report at once. Nil if the state
+  /// was replaced meanwhile, or found to be wrong: a reply from it could be false.
   public mutating func finish(_ done: ExecutionJob.Done) -> Response? {
     let job = done.job
     release(job.application.state.savedRoot, isDamaged: false)
-    guard job.generation == hosted.generation, job.execution.sequence == hosted.executed.next else {
+    guard replica.isTrusted, job.generation == hosted.generation,
+      job.execution.sequence == hosted.executed.next
+    else {
       return nil
     }
     guard job.application.state.reader.failures == 0 else {
       return .damaged(.execute(job.execution))
     }
-    // A checkpoint may have been saved meanwhile, so only the changes since the latest one are taken.
+    // A checkpoint may have been saved meanwhile, so only the changes since the latest one are
+    // taken.
     var state = hosted.latest.state
     state.adoptChanges(of: job.application.state)
     hosted.latest = job.application

@@ -1,8 +1,8 @@
 /// A decided block for the application to execute.
 public struct Execution: Sendable {
   package let block: Block
-  /// The requests to run, in order. Repeated and invalid requests of the block are left out, and so are
-  /// those that change the network.
+  /// The requests to run, in order. Repeated and invalid requests of the block are left out, and so
+  /// are those that change the network.
   public let requests: [Request]
   /// Whether a checkpoint is taken after the block.
   public let isCheckpoint: Bool
@@ -82,7 +82,8 @@ struct ExecutionPlan: Sendable {
     var running =
       treatments.isEmpty ? requests : zip(requests, treatments).filter { $0.1 == .run }.map(\.0)
     if running.contains(where: \.isDirective) { running.removeAll(where: \.isDirective) }
-    let (parameters, isNew) = (sessions.governance.parameters, sessions.governance.hasChanged)
+    let parameters = sessions.governance.parameters
+    let isNew = sessions.governance.hasChanged
     let isCheckpoint =
       parameters.isCheckpoint(block) || sessions.changedBytes >= parameters.checkpointBytes
     execution = Execution(
@@ -97,7 +98,8 @@ struct ExecutionPlan: Sendable {
       runThreshold: parameters.runThreshold)
   }
 
-  /// Records the application's results in the sessions, executes directives, and returns the replies.
+  /// Records the application's results in the sessions, executes directives, and returns the
+  /// replies.
   func finish(with result: ExecutionResult, _ sessions: inout SessionTable) -> [ReplyBody] {
     let sequence = execution.sequence
     sessions.changedBytes = execution.isCheckpoint ? 0 : sessions.changedBytes + result.changedBytes

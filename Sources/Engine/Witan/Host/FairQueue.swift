@@ -84,8 +84,8 @@ struct FairQueue<Item: Sendable>: Sendable {
     return node.item
   }
 
-  /// Removes and returns the next item, unless it is larger than `limit`. Lanes whose first item isn't
-  /// ready lose their turn.
+  /// Removes and returns the next item, unless it is larger than `limit`. Lanes whose first item
+  /// isn't ready lose their turn.
   mutating func next(
     atMost limit: Int = .max, where isReady: (Item, _ size: Int) -> Bool = { _, _ in true }
   ) -> (item: Item, size: Int, lane: Int, handle: Handle)? {

@@ -2,7 +2,8 @@
 ///
 /// An owner may use at most as much as is still free (dynamic thresholds, Choudhury & Hahne '98): a
 /// single owner gets half of the room, and k greedy ones leave 1/(k+1) of it to newcomers. Each
-/// owner has its own lane number for a ``FairQueue``. With a `factor`, it may use that many times as much.
+/// owner has its own lane number for a ``FairQueue``. With a `factor`, it may use that many times
+/// as much.
 struct FairShares<Owner: Hashable & Sendable>: Sendable {
   enum Refusal {
     case full, tooMany, tooMuch

@@ -8,8 +8,8 @@
 /// The host owns the replica, the application, the requests and sessions of clients, the order of
 /// the journal, and the states of checkpoints. Votes, replies and executions wait until the records
 /// that they depend on are durable. New events can be handled during a write, and one write
-/// releases everything before it. `Documentation/Build/Embedding.md` lists the duties of the node around
-/// it.
+/// releases everything before it. `Documentation/Build/Embedding.md` lists the duties of the node
+/// around it.
 public struct Host: Sendable {
   /// A stored property: the simulator reads it with every message, and a computed one would copy
   /// the host.
@@ -25,6 +25,7 @@ public struct Host: Sendable {
   /// The topics of the questions that the node receives as `.ask` actions. By default the host's
   /// application answers all questions immediately.
   public var delegated: Question.Topics = []
+
   /// The reason why a host can't start.
   public enum Failure: Error, Equatable, CustomStringConvertible {
     /// The application's first state differs from the one in the genesis.
@@ -61,8 +62,9 @@ public struct Host: Sendable {
   /// `others` are further keys of this replica. It has no seat among members that know it by a key
   /// that it lacks.
   ///
-  /// If the journal is missing or damaged, pass `hasLostVotes: true` and no records. The replica then
-  /// fetches the state, and votes only when it can't contradict an earlier vote (see ``Rejoining``).
+  /// If the journal is missing or damaged, pass `hasLostVotes: true` and no records. The replica
+  /// then fetches the state, and votes only when it can't contradict an earlier vote (see
+  /// ``Rejoining``).
   ///
   /// `nonce` must differ in each run of a replica. Pass a random number; the default is the time of
   /// day.
@@ -140,8 +142,8 @@ public struct Host: Sendable {
   public func waitingRequests(of client: PublicKey) -> Int { engine.mempool.count(of: client) }
   package func oldestWaitingRequests(_ count: Int) -> [Request] { engine.mempool.oldest(count) }
 
-  /// The application's state at a checkpoint, while the host keeps it. Its reads may throw once later
-  /// checkpoints have replaced it.
+  /// The application's state at a checkpoint, while the host keeps it. Its reads may throw once
+  /// later checkpoints have replaced it.
   public func state(at sequence: SequenceNumber) -> StateMap? {
     let book = engine.replica.checkpoints
     return (book.servable(at: sequence) ?? book.image(at: sequence)).map {
@@ -153,6 +155,13 @@ public struct Host: Sendable {
   package mutating func read(from pages: any PageSource) {
     engine.read(from: pages)
     hosted.update { [reader = engine.sessions.state.reader] in $0.reader = reader }
+  }
+
+  /// The replicas that feed this one with blocks while it isn't a member. They serve it once the
+  /// network has admitted it: see ``NetworkChange/addFollower(_:key:)``.
+  public var sources: [ReplicaID] {
+    get { engine.replica.following.sources }
+    set { engine.replica.following.sources = newValue }
   }
 
   /// The maximum by which a block's timestamp may be ahead of this node's time of day.
@@ -185,7 +194,8 @@ public struct Host: Sendable {
   /// The solver's latest rulings, except those that a crash or a limit of this machine has caused.
   public var rulings: Rulings { hosted.claims.known }
 
-  /// Has a claim judged when nothing else waits for the solver. Its ruling then appears in ``rulings``.
+  /// Has a claim judged when nothing else waits for the solver. Its ruling then appears in
+  /// ``rulings``.
   public mutating func judgeWhenIdle(_ claim: any Provable) { hosted.claims.judgeWhenIdle(claim) }
 
   /// The reason why this node can't judge claims at present, or nil.
@@ -262,8 +272,8 @@ public struct Host: Sendable {
     return nil
   }
 
-  /// The application's response to a delegated question. Nil if the question needs none, or waits for the
-  /// solver: ``next()`` then returns it again later.
+  /// The application's response to a delegated question. Nil if the question needs none, or waits
+  /// for the solver: ``next()`` then returns it again later.
   public mutating func respond(to question: Question) -> Response? {
     hosted.parameters = engine.replica.parameters
     // Directives and the node's own requests have the replica's share.
@@ -340,8 +350,8 @@ public struct Host: Sendable {
 }
 
 extension Genesis {
-  /// Whether an application may run although its first state isn't the network's. It then needs a stored
-  /// or fetched one.
+  /// Whether an application may run although its first state isn't the network's. It then needs a
+  /// stored or fetched one.
   package func mayLackFirstState(_ application: Deployment) -> Bool {
     predecessor != nil || application.settings.revision != parameters.revision
   }

@@ -38,8 +38,8 @@ public enum HostAction: Sendable {
 public enum HostEvent: Sendable {
   /// A frame arrived from this replica or client, as authenticated by its connection.
   case frame([UInt8], from: Inbox<[UInt8]>.Source)
-  /// A client has connected from the machine with this number, such as its IPv4 address. Without this event,
-  /// each connection counts as a machine, and gets a share of its own.
+  /// A client has connected from the machine with this number, such as its IPv4 address. Without
+  /// this event, each connection counts as a machine, and gets a share of its own.
   case clientJoined(UInt64, machine: UInt64)
   /// A client's connection has ended.
   case clientLeft(UInt64)
@@ -47,7 +47,8 @@ public enum HostEvent: Sendable {
   indirect case checked(Checked)
   /// A message from a replica, checked with ``Host/verifier``.
   case message(Verified<Message>)
-  /// A request from a client, checked with ``Host/verifier``, and the connection that gets the reply.
+  /// A request from a client, checked with ``Host/verifier``, and the connection that gets the
+  /// reply.
   case request(Verified<Request>, from: UInt64? = nil)
   /// A query from a client, checked with ``Host/verifier``, and the number of its connection.
   indirect case query(Verified<Query>, from: UInt64)
@@ -99,7 +100,8 @@ public struct Unchecked: Sendable {
 
   /// Checks all signatures and certificates in the frame. Can run on any thread.
   ///
-  /// With a monotonic `clock`, the sender is charged for the measured time, and otherwise for an estimate.
+  /// With a monotonic `clock`, the sender is charged for the measured time, and otherwise for an
+  /// estimate.
   public func checked(clock: (() -> Duration)? = nil) -> Checked {
     let began = clock?() ?? .zero
     var signed: SignedStatement?
@@ -107,7 +109,8 @@ public struct Unchecked: Sendable {
     do throws(Rejection) { outcome = try result(&signed) } catch {
       outcome = .refused(error, kind: signed?.statement.kind, signer: signed?.signer)
     }
-    // A thread that was preempted must not make a correct member rest. Decoding tiny parts is slow, though.
+    // A thread that was preempted must not make a correct member rest. Decoding tiny parts is slow,
+    // though.
     let longest = work * 8 + WorkAccounts.work(forBytes: 32 * frame.count)
     let time = clock.map { min(Micros($0() - began), longest) } ?? work
     return Checked(

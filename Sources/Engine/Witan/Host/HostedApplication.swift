@@ -24,8 +24,9 @@ package struct HostedApplication: Sendable {
 
   // MARK: Questions
 
-  /// The application's response to a question. Nil if the question needs none, or waits for the solver.
-  /// `sender` returns the account that pays for a request, and `isEndorsed` whether a quorum has proved it.
+  /// The application's response to a question. Nil if the question needs none, or waits for the
+  /// solver. `sender` returns the account that pays for a request, and `isEndorsed` whether a
+  /// quorum has proved it.
   package mutating func respond(
     to question: Question, sender: (Request) -> WorkAccount.Owner = { _ in .machine(0) },
     isEndorsed: (Request) -> Bool = { _ in false }

@@ -138,8 +138,8 @@ public struct Inbox<Frame: Sendable>: Sendable {
     }
   }
 
-  /// Adds a frame of `length` bytes. Returns the reason if it was dropped. By default a client's connection
-  /// is the only one of its machine.
+  /// Adds a frame of `length` bytes. Returns the reason if it was dropped. By default a client's
+  /// connection is the only one of its machine.
   @specialized(where Frame == [UInt8])
   public mutating func add(
     _ frame: Frame, bytes length: Int, from source: Source, on machine: UInt64? = nil

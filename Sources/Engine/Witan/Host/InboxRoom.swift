@@ -11,8 +11,8 @@ package struct InboxRoom: Hashable, Sendable {
   /// The limit for all replicas' own rooms together, which matters with many replicas and large
   /// blocks.
   private static let ownRoomTogether = 256 << 20
-  /// The least limit for a replica's frames. Whatever the parameters are, a manifest with the changes of the
-  /// largest networks fits, and so does a chunk with the largest page.
+  /// The least limit for a replica's frames. Whatever the parameters are, a manifest with the
+  /// changes of the largest networks fits, and so does a chunk with the largest page.
   private static let leastFrameBytes = 2 << 20
 
   /// The number of frames of one replica. A correct one sends two votes for each slot of a window,

@@ -92,7 +92,8 @@ extension Host {
     engine.replica.restarted(from: journal, trusted).invariantFault
   }
 
-  /// Whether a node has closed the connections of this replica, which the present epoch has removed.
+  /// Whether a node has closed the connections of this replica, which the present epoch has
+  /// removed.
   package mutating func hasDismissed(_ peer: ReplicaID) -> Bool {
     guard engine.replica.members.seat(of: peer) == nil, !engine.replica.needsFormerMembers else {
       return false

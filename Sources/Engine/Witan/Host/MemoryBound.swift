@@ -1,5 +1,5 @@
-/// The memory that a host needs at most: the sum of the limits of everything that it stores. Each limit follows
-/// from the parameters and the number of members. A node adds its own parts.
+/// The memory that a host needs at most: the sum of the limits of everything that it stores. Each
+/// limit follows from the parameters and the number of members. A node adds its own parts.
 ///
 /// No attack fills all parts at once, so a host usually needs a fraction of the sum.
 package struct MemoryBound: Sendable {
@@ -11,15 +11,17 @@ package struct MemoryBound: Sendable {
     let room = InboxRoom(members: members, parameters: parameters)
     let mempool = Mempool(under: parameters)
 
-    // A replica that is behind keeps the decisions of two windows. Incomplete proposals take the room of their slots.
+    // A replica that is behind keeps the decisions of two windows. Incomplete proposals take the
+    // room of their slots.
     add("blocks", 2 * parameters.windowBytes)
 
-    // Execution stops while two checkpoints wait. Two further blocks may precede an early one, and their alarms
-    // have two budgets of a request.
+    // Execution stops while two checkpoints wait. Two further blocks may precede an early one, and
+    // their alarms have two budgets of a request.
     let block = Int(parameters.blockBudget) + 2 * Int(parameters.requestBudget)
     add("changes of the state", 2 * (parameters.checkpointBytes + 2 * block))
 
-    // The store copies the pages that it writes. It either saves a checkpoint, or stores fetched pages.
+    // The store copies the pages that it writes. It either saves a checkpoint, or stores fetched
+    // pages.
     add("pages being written", max(StateJob.memoryBytes, 4 * Engine.storeLimit))
     add("the journal's queue", 2 * parameters.queueBytes)
     add("waiting requests", mempool.byteLimit + Mempool.countLimit * Self.requestOverhead)

@@ -44,8 +44,8 @@ struct Mempool: Sendable {
   private(set) var admittedBytes: [WorkAccount.Owner: Int] = [:]
   /// The number of requests that could be proposed now.
   private(set) var ready = 0
-  /// An overdue request of the last round, too far back for the single ones that members forward to reach it. If it
-  /// has been proposed since, the leader works through the same queue.
+  /// An overdue request of the last round, too far back for the single ones that members forward to
+  /// reach it. If it has been proposed since, the leader works through the same queue.
   private var marker: Digest?
 
   init(under parameters: Parameters = Parameters()) {
@@ -81,9 +81,9 @@ struct Mempool: Sendable {
   }
 
   /// Adds a request, which the application then has to admit. Returns false if it is already here.
-  mutating func add(_ request: Request, from sender: WorkAccount.Owner? = nil, at now: Micros)
-    throws(Refusal) -> Bool
-  {
+  mutating func add(
+    _ request: Request, from sender: WorkAccount.Owner? = nil, at now: Micros
+  ) throws(Refusal) -> Bool {
     guard indexes[request.digest] == nil else { return false }
     let size = request.footprint
     let entry = Entry(request: request, sender: sender, since: now)
@@ -193,7 +193,8 @@ struct Mempool: Sendable {
 
   /// The requests whose proofs have been due for longest, within the limits of forwarding.
   ///
-  /// The others may have lost a request that they had proved. So all get it again while it waits for a proposal.
+  /// The others may have lost a request that they had proved. So all get it again while it waits
+  /// for a proposal.
   mutating func dueProofs(
     at now: Micros, again: Micros, among members: Int, includingProposed: Bool
   ) -> [Request] {
@@ -296,7 +297,8 @@ struct Mempool: Sendable {
         void.append(entry.request.digest)
         continue
       }
-      // Under load it most likely waits in the leader's inbox, and a large copy would add to the load.
+      // Under load it most likely waits in the leader's inbox, and a large copy would add to the
+      // load.
       let grace = Micros(UInt64(max(0, entry.request.footprint - 4_096))) * 64
       if hasProgress, now - entry.since < span + min(grace, .seconds(4)) { continue }
       let isDue = entry.forwardedAt.map { now - $0 >= again } ?? true

@@ -22,7 +22,8 @@ public struct QueryJob: Sendable {
 
   /// Answers the query. Can run on any thread, so that slow queries don't delay votes.
   ///
-  /// With a monotonic `clock`, the client is charged for the measured time, and otherwise for an estimate.
+  /// With a monotonic `clock`, the client is charged for the measured time, and otherwise for an
+  /// estimate.
   public func answer(clock: () -> Duration = { .zero }) -> HostEvent {
     let began = clock()
     let response = response

@@ -50,7 +50,8 @@ public enum Response: Sendable {
   case proved(Digest)
   /// The solver has left claims of the request open, but a quorum has proved them.
   case endorsed(Digest)
-  /// The solver has left claims of these requests open. The question comes again if a quorum proves them.
+  /// The solver has left claims of these requests open. The question comes again if a quorum proves
+  /// them.
   indirect case undecided(Block, requests: [Digest])
   /// The request must not be proposed.
   case declined(Digest, reason: String = "")

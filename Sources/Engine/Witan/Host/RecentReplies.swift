@@ -1,7 +1,7 @@
 /// The signed replies of the latest blocks.
 ///
-/// Under load, a block often overtakes the client's own copy of a request. A new reply to that copy would cost the
-/// replica a signature, and the client a check.
+/// Under load, a block often overtakes the client's own copy of a request. A new reply to that copy
+/// would cost the replica a signature, and the client a check.
 struct RecentReplies: Sendable {
   static let byteLimit = 4 << 20
   private static let blockLimit = 64

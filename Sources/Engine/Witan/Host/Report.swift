@@ -42,8 +42,8 @@ public indirect enum Report: Sendable {
   case diverged(SequenceNumber, own: Digest, certified: Digest)
   /// The members have different states, and no quorum has the same one.
   case split(StateSplit)
-  /// The replica's own state is inconsistent, which is a bug in Witan or a fault of the machine's memory.
-  /// It does nothing more until it is restarted from its journal.
+  /// The replica's own state is inconsistent, which is a bug in Witan or a fault of the machine's
+  /// memory. It does nothing more until it is restarted from its journal.
   case brokenInvariant(String)
   /// The network has moved on to something that this program lacks. The replica neither votes nor
   /// executes any more, and its node should end.

@@ -39,7 +39,8 @@ extension Host {
       "the reads of pages": engine.reads.count != 0,
       "the postponed questions": !engine.postponed.isEmpty,
       "the solver's places": hosted.claims.running != 0 || hosted.claims.count != 0,
-      // After a decision the question is withdrawn. A late verdict would still count, but may never come.
+      // After a decision the question is withdrawn. A late verdict would still count, but may never
+      // come.
       "the awaited verdicts": replica.awaitedVerdicts.contains {
         !replica.window.isDecided($0.sequence)
       },
@@ -54,7 +55,8 @@ extension Host {
 
 extension Engine {
   var resourceUsage: ResourceUsage {
-    let (parameters, early) = (replica.parameters, replica.early)
+    let parameters = replica.parameters
+    let early = replica.early
     let peers = UInt64(replica.members.count)
     let fetchers = UInt64(replica.checkpoints.fetcherCount)
     // A faulty leader can make each block a checkpoint.
@@ -62,7 +64,8 @@ extension Engine {
     // One conflict for each kind of statement, and one omission, for members of this epoch and
     // those before.
     let proofs = 7 * (peers + UInt64(Membership.memberLimit) * replica.epoch.rawValue)
-    // The replica and its journal share the storage of a block. Tiny windows need a few more blocks.
+    // The replica and its journal share the storage of a block. Tiny windows need a few more
+    // blocks.
     let blocks = replica.window.blocks
     let slots = max(8, parameters.window)
     var seen: Set<Digest> = []

@@ -1,7 +1,7 @@
 /// Lets the members save a checkpoint in four successive groups.
 ///
-/// A save delays the journal's syncs on the same disk. While only a quarter of the members save, the
-/// others still form a quorum (Bessani et al., USENIX ATC '13, "sequential checkpointing").
+/// A save delays the journal's syncs on the same disk. While only a quarter of the members save,
+/// the others still form a quorum (Bessani et al., USENIX ATC '13, "sequential checkpointing").
 struct SaveSchedule: Sendable {
   private var lastJob: (began: Micros, ended: Micros) = (0, 0)
 
@@ -14,8 +14,8 @@ struct SaveSchedule: Sendable {
     return lastJob.began - now
   }
 
-  /// The time from which a checkpoint that isn't required keeps the worker busy for at most a tenth of
-  /// the time.
+  /// The time from which a checkpoint that isn't required keeps the worker busy for at most a tenth
+  /// of the time.
   var restedAt: Micros { lastJob.ended + lastDuration * 9 }
 
   var lastDuration: Micros { lastJob.ended - lastJob.began }

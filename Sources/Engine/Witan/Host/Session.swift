@@ -5,7 +5,8 @@ struct Session: Equatable, Sendable, Canonical {
     /// Longer results have rows of their own, so that no later request has to copy them.
     static let inlineLimit = 32
 
-    /// The digest of the request. Its outcome must not answer a different request with the same number (F13).
+    /// The digest of the request. Its outcome must not answer a different request with the same
+    /// number (F13).
     let request: Digest
     /// The sequence at which it ran.
     let sequence: SequenceNumber

@@ -9,7 +9,8 @@ enum SystemKey: UInt8 {
   case session
   /// Followed by a sequence and a client's key, without a value: the sessions by their last use.
   case use
-  /// Followed by a sequence and the digest of a request that ran there: a long result that its session keeps.
+  /// Followed by a sequence and the digest of a request that ran there: a long result that its
+  /// session keeps.
   case result
 
   var bytes: [UInt8] { [rawValue] }
@@ -29,12 +30,12 @@ extension StateMap {
 /// replicated state, so that all replicas decide alike.
 ///
 /// A request runs if its number is higher than all that ran for its client, and its expiry is
-/// neither past nor more than a horizon ahead. A chained request must also have the very next number, and all calls
-/// of the previous request must have ended.
+/// neither past nor more than a horizon ahead. A chained request must also have the very next
+/// number, and all calls of the previous request must have ended.
 ///
-/// A full table evicts the session that was idle longest, and raises the *floor* above the expiry of
-/// all requests that ran in it. Without a session, a request runs only if its expiry isn't below the
-/// floor. So no request runs twice, and a newly signed one is never refused.
+/// A full table evicts the session that was idle longest, and raises the *floor* above the expiry
+/// of all requests that ran in it. Without a session, a request runs only if its expiry isn't below
+/// the floor. So no request runs twice, and a newly signed one is never refused.
 struct SessionTable: Sendable {
   /// The treatment of a request at a sequence.
   enum Treatment: Equatable {
@@ -50,8 +51,8 @@ struct SessionTable: Sendable {
   private var parameters: Parameters { governance.parameters }
   private(set) var count: UInt64
   private(set) var floor: SequenceNumber
-  /// The memory that blocks have changed since the last checkpoint. It needn't be stored, because every
-  /// replica starts from a checkpoint.
+  /// The memory that blocks have changed since the last checkpoint. It needn't be stored, because
+  /// every replica starts from a checkpoint.
   var changedBytes = 0
   /// No session was used before this key. It saves skipping the same deleted keys for each block.
   private var oldest: [UInt8] = []
@@ -88,7 +89,8 @@ struct SessionTable: Sendable {
     (state.record(Self.key(ofSession: client.bytes)) as Session?).map { $0.number &+ 1 } ?? 1
   }
 
-  /// The reply that refuses a request. A client whose numbers are too low learns from it where to continue.
+  /// The reply that refuses a request. A client whose numbers are too low learns from it where to
+  /// continue.
   func reply(refusing request: Request, because refusal: Refusal) -> ReplyBody {
     refusal == .stale
       ? ReplyBody(stale: request, after: nextNumber(of: request.client) &- 1)

@@ -3,15 +3,18 @@ public struct WorkAccount: Hashable, Sendable {
   /// A sender. Keys and connections cost nothing, so all clients on one machine have one account.
   public enum Owner: Hashable, Comparable, Sendable {
     case replica(ReplicaID)
-    /// The number by which the node identifies a machine: see ``HostEvent/clientJoined(_:machine:)``.
+    /// The number by which the node identifies a machine: see
+    /// ``HostEvent/clientJoined(_:machine:)``.
     case machine(UInt64)
   }
 
   /// The size of its frames.
   public internal(set) var bytes: UInt64 = 0
-  /// The size of those that were useless: unrequested, invalid, or beyond its room. Each counts as 1 KiB at least.
+  /// The size of those that were useless: unrequested, invalid, or beyond its room. Each counts as
+  /// 1 KiB at least.
   public internal(set) var wastedBytes: UInt64 = 0
-  /// The time for its checks, queries, blocks and claims, and for the blocks and pages that it has asked for.
+  /// The time for its checks, queries, blocks and claims, and for the blocks and pages that it has
+  /// asked for.
   public var workTime: Duration { Duration(work) }
   /// This host's time of day when a member's latest proposal or vote arrived.
   public internal(set) var lastVote: Timestamp?
@@ -27,7 +30,8 @@ public struct WorkAccount: Hashable, Sendable {
   private var servedUntil: Micros = 0
   /// The time from which a member may forward requests again.
   fileprivate var forwardsFrom: Micros = 0
-  /// The time until which a leader includes its requests in proposals, because a backup has lacked one.
+  /// The time until which a leader includes its requests in proposals, because a backup has lacked
+  /// one.
   fileprivate var isIncludedUntil: Micros = 0
   /// The work to expect of its next query, and of each KiB of its next request.
   fileprivate(set) var queryWork = WorkAccounts.leastQueryWork
@@ -48,8 +52,8 @@ public struct WorkAccount: Hashable, Sendable {
     recentPeriod = now.rawValue / Self.period.rawValue
   }
 
-  /// The time in service that isn't charged yet. It includes the waits for a thread: a node on a busy
-  /// machine would otherwise give away half of a processor that it doesn't have.
+  /// The time in service that isn't charged yet. It includes the waits for a thread: a node on a
+  /// busy machine would otherwise give away half of a processor that it doesn't have.
   fileprivate mutating func endService(since start: Micros, at now: Micros) -> Micros {
     now - max(start, exchange(&servedUntil, with: now))
   }
@@ -62,17 +66,20 @@ public struct WorkAccount: Hashable, Sendable {
 
 /// The accounts of all senders.
 ///
-/// Queues share a thread in turns, but a turn can't be interrupted: with turns alone, each cheap request would
-/// wait for an expensive one. So while a machine with less work is active, a heavier one *rests* for as long as it
-/// has been served. Its frames and queries wait meanwhile. Each of the two then gets at least half of the time.
+/// Queues share a thread in turns, but a turn can't be interrupted: with turns alone, each cheap
+/// request would wait for an expensive one. So while a machine with less work is active, a heavier
+/// one *rests* for as long as it has been served. Its frames and queries wait meanwhile. Each of
+/// the two then gets at least half of the time.
 ///
-/// A member rests longer, but not for the votes and blocks that an agreement needs, so a correct one hardly ever
-/// does. Nor does it rest for requests that it forwards, because clients cause those: further ones are dropped instead.
+/// A member rests longer, but not for the votes and blocks that an agreement needs, so a correct
+/// one hardly ever does. Nor does it rest for requests that it forwards, because clients cause
+/// those: further ones are dropped instead.
 struct WorkAccounts: Sendable {
   /// The time to check a signature, and to answer a query that reads nothing.
   static let signatureWork: Micros = 77
   static let leastQueryWork: Micros = 100
-  /// The least work for a KiB of a request: it is hashed, sent on, and written to the journal and the state.
+  /// The least work for a KiB of a request: it is hashed, sent on, and written to the journal and
+  /// the state.
   private static let leastRequestWork: Micros = 16
   /// The work that is expected of a KiB until a sender's first request has run.
   fileprivate static let firstRequestWork: Micros = 512
@@ -85,18 +92,21 @@ struct WorkAccounts: Sendable {
   private static let longestRest = Micros.seconds(2)
   /// A wait beyond this multiple of the work isn't charged: the whole node may have been paused.
   private static let greatestSlowdown: UInt64 = 64
-  /// A check or an answer counts several times towards a rest. Other threads receive the frame, queue it,
-  /// and hash, sign and send what follows from it, without measuring that for each sender.
+  /// A check or an answer counts several times towards a rest. Other threads receive the frame,
+  /// queue it, and hash, sign and send what follows from it, without measuring that for each
+  /// sender.
   static let frameFactor: UInt64 = 3
   /// The time after its last call for which a machine is active.
   private static let activity = Micros.seconds(1)
-  /// The part of that time in which heavier machines earn rests. A few calls a second must not halve their service.
+  /// The part of that time in which heavier machines earn rests. A few calls a second must not
+  /// halve their service.
   private static let contention = Micros.milliseconds(100)
 
   private(set) var all: [WorkAccount.Owner: WorkAccount] = [:]
   /// The active machine with the least recent work, and the time until which it is active.
   private(set) var lightest: (owner: WorkAccount.Owner, until: Micros)?
-  /// The machine that was the lightest before. It may be waiting for a call, and make no further one meanwhile.
+  /// The machine that was the lightest before. It may be waiting for a call, and make no further
+  /// one meanwhile.
   private var displaced: (owner: WorkAccount.Owner, until: Micros)?
   /// The machine whose rest was extended last.
   private var lastDelayed: WorkAccount.Owner?
@@ -121,7 +131,8 @@ struct WorkAccounts: Sendable {
     self[owner].recordFrame(of: bytes, at: now)
   }
 
-  /// A machine's call was accepted, or still waits. Other frames don't count: anyone could make others rest with them.
+  /// A machine's call was accepted, or still waits. Other frames don't count: anyone could make
+  /// others rest with them.
   mutating func recordActivity(of sender: WorkAccount.Owner, at now: Micros) {
     guard case .machine = sender, !hasLighter(than: sender, at: now) else { return }
     if lightest?.owner != sender { displaced = lightest }
@@ -138,8 +149,8 @@ struct WorkAccounts: Sendable {
     addRecentWork(work, of: owner, at: now)
   }
 
-  /// A flooder is the lightest machine when it begins, and may be again after a long rest. It must lose that
-  /// place with its first expensive frame, or nothing would limit the further ones.
+  /// A flooder is the lightest machine when it begins, and may be again after a long rest. It must
+  /// lose that place with its first expensive frame, or nothing would limit the further ones.
   private mutating func addRecentWork(_ work: Micros, of owner: WorkAccount.Owner, at now: Micros) {
     self[owner].addRecentWork(work, at: now)
     guard let other = displaced, now < other.until, lightest?.owner == owner,
@@ -163,7 +174,8 @@ struct WorkAccounts: Sendable {
     self[owner].restsUntil = Self.rest(of: owner, from: self[owner].restsUntil, for: work, at: now)
   }
 
-  /// Charges for a query of this cost. After an expensive one, further ones are expected for a while.
+  /// Charges for a query of this cost. After an expensive one, further ones are expected for a
+  /// while.
   mutating func charge(
     query cost: Int, after time: Micros, to owner: WorkAccount.Owner, at now: Micros
   ) {
@@ -191,8 +203,8 @@ struct WorkAccounts: Sendable {
     delayRequests(of: owner, for: work, at: now)
   }
 
-  /// Charges in advance for a request that has been accepted. Otherwise a sender could fill many blocks
-  /// before the first one is executed.
+  /// Charges in advance for a request that has been accepted. Otherwise a sender could fill many
+  /// blocks before the first one is executed.
   mutating func charge(accepted request: Request, to owner: WorkAccount.Owner, at now: Micros) {
     recordActivity(of: owner, at: now)
     guard request.isDirective else {
@@ -200,7 +212,8 @@ struct WorkAccounts: Sendable {
       addRecentWork(advance, of: owner, at: now)
       return delayRequests(of: owner, for: advance, at: now)
     }
-    // The engine executes a directive outside the application's time. Decoding one takes up to a microsecond a byte.
+    // The engine executes a directive outside the application's time. Decoding one takes up to a
+    // microsecond a byte.
     charge(request: Micros(UInt64(request.footprint)), to: owner, at: now)
   }
 
@@ -216,8 +229,9 @@ struct WorkAccounts: Sendable {
     self[owner].requestWork = (perKiB + self[owner].requestWork * 3) / 4
   }
 
-  /// An expensive request was executed that came through another member. It takes the time of the machine that
-  /// rests, and not that of the lighter one. Otherwise a flooder would get half of the time at each member.
+  /// An expensive request was executed that came through another member. It takes the time of the
+  /// machine that rests, and not that of the lighter one. Otherwise a flooder would get half of the
+  /// time at each member.
   mutating func charge(foreign work: Micros, at now: Micros) {
     guard work > Self.credit, let owner = lastDelayed, self[owner].restsUntil + work > now else {
       return
@@ -229,8 +243,9 @@ struct WorkAccounts: Sendable {
     max(self[owner].requestWork, Self.leastRequestWork) * UInt64(count) / 1_024
   }
 
-  private mutating func delayRequests(of owner: WorkAccount.Owner, for work: Micros, at now: Micros)
-  {
+  private mutating func delayRequests(
+    of owner: WorkAccount.Owner, for work: Micros, at now: Micros
+  ) {
     guard hasLighter(than: owner, at: now) else { return }
     if case .replica = owner {
       self[owner].forwardsFrom = Self.rest(
@@ -285,11 +300,13 @@ struct WorkAccounts: Sendable {
       && self[owner].restsUntil + Self.credit * Self.parts(for: owner) / 2 > now
   }
 
-  /// Whether a sender has so many bytes in the mempool that further requests must wait for their execution.
+  /// Whether a sender has so many bytes in the mempool that further requests must wait for their
+  /// execution.
   ///
-  /// Blocks run in order, so whatever has been proposed delays all later requests. Rests don't bound this
-  /// backlog: it also grows at a backup that gets other requests than the leader, and is proposed at once when
-  /// that backup leads. While no blocks are executed, nothing waits, so that queries are still answered.
+  /// Blocks run in order, so whatever has been proposed delays all later requests. Rests don't
+  /// bound this backlog: it also grows at a backup that gets other requests than the leader, and is
+  /// proposed at once when that backup leads. While no blocks are executed, nothing waits, so that
+  /// queries are still answered.
   mutating func hasBacklog(_ owner: WorkAccount.Owner, of bytes: Int, at now: Micros) -> Bool {
     let end = times.lastExecution + Self.longestRest
     guard bytes > 0, now < end, !awaitsRequests || !isAlone(owner, at: now) else { return false }
@@ -312,8 +329,8 @@ struct WorkAccounts: Sendable {
     self[owner].isIncludedUntil = now + Self.activity
   }
 
-  /// Whether the backups should have a sender's requests. A sender that leaves some of them out delays each
-  /// block by a round trip, and may do that only while no other machine would suffer.
+  /// Whether the backups should have a sender's requests. A sender that leaves some of them out
+  /// delays each block by a round trip, and may do that only while no other machine would suffer.
   func reachesAll(_ owner: WorkAccount.Owner, at now: Micros) -> Bool {
     self[owner].isIncludedUntil <= now || isAlone(owner, at: now)
   }

@@ -1,5 +1,5 @@
-/// The only way out of a host: a step waits here until the records that bind it are durable, and for no others. A
-/// request therefore waits for one sync: that of its block's lock.
+/// The only way out of a host: a step waits here until the records that bind it are durable, and
+/// for no others. A request therefore waits for one sync: that of its block's lock.
 ///
 /// ```
 /// step                                   waits for
@@ -140,8 +140,9 @@ struct Gate: Sendable {
   }
 
   /// The next write, which contains all records that lead to `progress`.
-  mutating func nextWrite(reaching progress: Progress, archivingUntil end: Timestamp) -> HostAction?
-  {
+  mutating func nextWrite(
+    reaching progress: Progress, archivingUntil end: Timestamp
+  ) -> HostAction? {
     writing = progress
     return journal.next(archivingUntil: end)
   }
@@ -176,20 +177,28 @@ extension Host {
     epoch <= engine.gate.synced.epoch ? engine.replica.lineage.change(to: epoch) : nil
   }
 
-  /// The decided block at a sequence with its certificate, once its lock is durable and while it is kept.
+  /// The changes of members between two epochs, as far as they are durable and known.
+  package func lineage(after first: Epoch = 0, to last: Epoch) -> ArraySlice<EpochChange> {
+    let later = engine.replica.verifier.latestEpoch.distance(
+      after: min(last, engine.gate.synced.epoch))
+    return engine.replica.lineage.changes(after: first).dropLast(Int(clamping: later))
+  }
+
+  /// The decided block at a sequence with its certificate, once its lock is durable and while it is
+  /// kept.
   public func decision(at sequence: SequenceNumber) -> Decision? {
     let isBound = sequence < engine.gate.synced.undecided || sequence <= engine.gate.lastExecution
     return isBound ? engine.replica.window.decision(at: sequence) : nil
   }
 
-  /// Has the latest decisions written at once, as before a planned stop. Otherwise the replica would have to
-  /// learn them from its peers again.
+  /// Has the latest decisions written at once, as before a planned stop. Otherwise the replica
+  /// would have to learn them from its peers again.
   public mutating func flushJournal() { engine.gate.flush() }
 }
 
 extension Engine.Step {
-  /// Steps wait for all records unless they are listed here. A job on the state must, because it collects the states
-  /// that the journal no longer needs.
+  /// Steps wait for all records unless they are listed here. A job on the state must, because it
+  /// collects the states that the journal no longer needs.
   fileprivate var binding: Gate.Binding {
     switch self {
     case .act(.send(let message, _)): message.binding
@@ -198,7 +207,8 @@ extension Engine.Step {
     case .act(.reply), .act(.report(.executed)), .freeze: .none
     case .act(.answer(let answer, _)):
       answer.body.certification != nil || !answer.body.lineage.isEmpty ? .replica : .none
-    // Without its lock, a power failure of all replicas could lose a block whose results a client has.
+    // Without its lock, a power failure of all replicas could lose a block whose results a client
+    // has.
     case .act(.ask(.execute(let execution))): .locks(upTo: execution.sequence)
     case .act(.ask): .none
     case .act(.report(.prepared(let sequence, _, _))): .locks(upTo: sequence)
@@ -230,6 +240,8 @@ extension Message {
     case .status, .fetchBlock, .fetchRequests, .proved: .replica
     case .commit(let vote): .locks(upTo: vote.statement.sequence)
     case .decision(let decision): .locks(upTo: decision.body.sequence)
+    // Its blocks have been executed, so their locks are durable.
+    case .feed: .replica
     default: .all
     }
   }

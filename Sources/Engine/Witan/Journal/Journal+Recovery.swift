@@ -41,8 +41,9 @@ extension Journal {
 
     var epoch: Epoch { foundation?.summary.epoch ?? 0 }
 
-    /// The last sequence up to which all blocks are known to be decided. It is counted from the stable
-    /// checkpoint: if saving is slow, the journal has a gap between the foundation and that checkpoint.
+    /// The last sequence up to which all blocks are known to be decided. It is counted from the
+    /// stable checkpoint: if saving is slow, the journal has a gap between the foundation and that
+    /// checkpoint.
     package var lastDecided: SequenceNumber {
       var last = stable?.sequence ?? 0
       for slot in slots where slot.sequence == last.next && slot.decided != nil {
@@ -51,13 +52,15 @@ extension Journal {
       return last
     }
 
-    /// The last block that the replica may have executed, since it doesn't wait until a decision is durable.
+    /// The last block that the replica may have executed, since it doesn't wait until a decision is
+    /// durable.
     package var lastLocked: SequenceNumber {
       max(lastDecided, slots.last { $0.lock != nil }?.sequence ?? 0)
     }
 
-    /// Whether a replica has voted after the epoch in which it was restored. Only a trusted checkpoint can
-    /// have taken it there. Back in the earlier epoch, it would have forgotten its votes.
+    /// Whether a replica has voted after the epoch in which it was restored. Only a trusted
+    /// checkpoint can have taken it there. Back in the earlier epoch, it would have forgotten its
+    /// votes.
     func hasVotes(beyond restored: Replica) -> Bool {
       let known = restored.epoch
       let views = [opened?.newView.statement.epoch, left?.statement.epoch, preparing?.epoch]

@@ -6,8 +6,8 @@ public enum Journal {
   /// An entry of the journal. Large values are indirect, so that effects and lists of records are
   /// small.
   public enum Record: Equatable, Sendable {
-    /// This replica prepares new blocks in this view. Those prepares have no records, so after a restart it
-    /// prepares none until the next view.
+    /// This replica prepares new blocks in this view. Those prepares have no records, so after a
+    /// restart it prepares none until the next view.
     indirect case preparing(ViewID)
     /// A block that is locked or decided, or that a new view proposes again.
     case block(Block)
@@ -73,8 +73,8 @@ public struct CheckpointRecord: Equatable, Sendable {
   public let summary: CheckpointSummary
   /// The members of the next epoch, if they change after this checkpoint.
   public let nextMembers: Membership?
-  /// A checksum of the writes and results of each block since the previous checkpoint. Where two states
-  /// differ, these show since which block.
+  /// A checksum of the writes and results of each block since the previous checkpoint. Where two
+  /// states differ, these show since which block.
   var trace: [UInt64] = []
 }
 

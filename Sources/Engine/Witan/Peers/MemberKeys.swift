@@ -3,14 +3,15 @@
 /// Nodes don't see the end of an epoch at the same time, and each connects with a single key. So
 /// that a node that is behind can learn the new members, whichever keys were replaced:
 ///
-/// - A key that the latest epoch has replaced is still accepted. It may be stolen, so its connection
-///   ends as soon as its successor has one.
+/// - A key that the latest epoch has replaced is still accepted. It may be stolen, so it gets no
+///   blocks or pages, and its connection ends as soon as its successor has one.
 /// - A node that dials a peer accepts a key that it doesn't know, but only to ask for changes of
 ///   members. Those are certified, so their sender needn't be trusted.
 package struct MemberKeys: Sendable {
   /// The relation of a key to a replica.
   package enum Standing: Sendable {
-    /// The key of a member, or of one that the latest epoch has removed, while that may have to serve the state.
+    /// The key of a member, or of one that the latest epoch has removed, while that may have to
+    /// serve the state.
     case current
     /// The member's key in the epoch before.
     case replaced
@@ -19,7 +20,13 @@ package struct MemberKeys: Sendable {
 
     /// Whether a message may be sent to the key. `kind` is nil for other frames.
     package func allowsSending(_ kind: StatementKind?) -> Bool {
-      self != .unknown || kind == .status || kind == .fetchState
+      switch kind {
+      case .status, .fetchState: true
+      case .manifest, .checkpoint, .fetchBlock: self != .unknown
+      // With blocks, requests or pages, the thief of a replaced key would keep reading private
+      // rows.
+      default: self == .current
+      }
     }
 
     /// Whether a message is accepted from the key.
@@ -53,8 +60,8 @@ package struct MemberKeys: Sendable {
     owners = owners.filter { present.contains($0.value.id) }
   }
 
-  /// The replica for which a key may connect, or nil if it is refused. `dialled` is the replica that
-  /// this node tried to reach, or nil if the other side opened the connection.
+  /// The replica for which a key may connect, or nil if it is refused. `dialled` is the replica
+  /// that this node tried to reach, or nil if the other side opened the connection.
   package func owner(
     of key: PublicKey, dialled: ReplicaID? = nil
   ) -> (id: ReplicaID, standing: Standing)? {

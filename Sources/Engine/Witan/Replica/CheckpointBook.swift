@@ -54,16 +54,16 @@ struct CheckpointBook: Sendable {
   /// Whether the votes for a checkpoint are so divided that no state can be certified there.
   var isHopeless: Bool { candidates.contains(where: \.isHopeless) }
 
-  /// Returns the first split, and again when more members are known to be part of it. Votes are split if
-  /// no state can get a quorum any more.
+  /// Returns the first split, and again when more members are known to be part of it. Votes are
+  /// split if no state can get a quorum any more.
   mutating func findSplit(at sequence: SequenceNumber, members: Membership) -> StateSplit? {
     candidates.firstIndex { $0.sequence == sequence }.flatMap {
       findSplit(in: $0, members: members, isOverdue: false)
     }
   }
 
-  /// The same for votes that differ, and still have no quorum although this replica saved its state before
-  /// a time. The members that could break the tie may be down.
+  /// Returns a split for differing votes that still have no quorum, although this replica saved its
+  /// state before `time`. The members that could break the tie may be down.
   mutating func findSplit(savedBefore time: Micros, members: Membership) -> StateSplit? {
     candidates.firstIndex { $0.image != nil && $0.savedAt < time && !$0.tally.isUnanimous }.flatMap
     {
@@ -71,9 +71,9 @@ struct CheckpointBook: Sendable {
     }
   }
 
-  private mutating func findSplit(in index: Int, members: Membership, isOverdue: Bool)
-    -> StateSplit?
-  {
+  private mutating func findSplit(
+    in index: Int, members: Membership, isOverdue: Bool
+  ) -> StateSplit? {
     guard !candidates[index].tally.isUnanimous else { return nil }
     let groups = candidates[index].tally.groups.map { $0.map { members[$0].id } }
     let powers = groups.map { members.power(of: $0).rawValue }
@@ -129,7 +129,8 @@ struct CheckpointBook: Sendable {
     fetched.append((peer, sequence, now))
   }
 
-  /// Keeps the state that a manifest offers. Under load, it would be gone before the peer asks for its pages.
+  /// Keeps the state that a manifest offers. Under load, it would be gone before the peer asks for
+  /// its pages.
   mutating func recordOffer(to peer: Seat, at now: Micros) {
     guard let foundation,
       !fetched.contains(where: { $0.peer == peer && now - $0.at < Self.askingPause })

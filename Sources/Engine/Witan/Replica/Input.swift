@@ -54,6 +54,8 @@ struct Demand: Equatable, Sendable {
   var isOverdue = false
   /// Whether a block is due although it may be empty: see `EmptyBlocks`.
   var needsBlock = false
+  /// The last of several empty blocks that the leader proposes at once.
+  var lastEmptyBlock: SequenceNumber = 0
   /// The longest time that the application needed to admit such a request.
   var validationTime: Micros = 0
 
@@ -69,4 +71,5 @@ struct ChunkTicket: Sendable {
   let sequence: SequenceNumber
   let query: StateQuery
   let replica: ReplicaID
+  var isForFeed = false
 }

@@ -1,7 +1,7 @@
 /// The certified changes of members that a replica knows, and the verifier that follows from them.
 ///
-/// The lineage may be ahead of the replica's `Position`: a replica has to know the members of a later
-/// epoch before it can verify their state.
+/// The lineage may be ahead of the replica's `Position`: a replica has to know the members of a
+/// later epoch before it can verify their state.
 @usableFromInline
 struct Lineage: Sendable {
   @usableFromInline private(set) var verifier: Verifier

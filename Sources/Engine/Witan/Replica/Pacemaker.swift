@@ -1,4 +1,5 @@
-/// A replica's time-outs, and the clock of the leader's turn. See `Documentation/Reference/Time.md`.
+/// A replica's time-outs, and the clock of the leader's turn. See
+/// `Documentation/Reference/Consensus.md`.
 ///
 /// Time-outs follow the round trips among the members and this replica's own disk. They never
 /// follow the duration of agreements, which a faulty leader controls.
@@ -25,7 +26,8 @@ struct Pacemaker: Sendable {
   /// The round trip to each member, and the time at which its latest answered probe was sent.
   private var roundTrips: [ReplicaID: (estimate: Estimate, sentAt: Micros)] = [:]
   private var hasNewRoundTrips = false
-  /// The longest round trip that more than f voting power has reached, or nil until a quorum has answered.
+  /// The longest round trip that more than f voting power has reached, or nil until a quorum has
+  /// answered.
   private var roundTrip: Micros?
   private var sync = Estimate()
   private var roundsWithoutProgress: UInt64 = 0
@@ -64,9 +66,9 @@ struct Pacemaker: Sendable {
       (measured ?? Micros(parameters.viewTimeout)) * (1 << backoff))
   }
 
-  /// The additional time to wait if this replica's own application needed `validationTime` for a request or
-  /// block: other replicas may need twice as long. The genesis' view time-out limits it, or an
-  /// application that hangs would stop the network.
+  /// The additional time to wait if this replica's own application needed `validationTime` for a
+  /// request or block: other replicas may need twice as long. The genesis' view time-out limits it,
+  /// or an application that hangs would stop the network.
   func grant(_ validationTime: Micros) -> Micros {
     min(validationTime, Micros(parameters.viewTimeout)) * 2
   }
@@ -113,7 +115,8 @@ struct Pacemaker: Sendable {
       (member.id == own ? 0 : roundTrips[member.id]?.estimate.value).map { ($0, member.power) }
     }
     guard members.quorum.isReached(by: spans.reduce(0) { $0 + $1.1 }) else { return }
-    // Faulty members can claim any round trip. Skip the longest ones until a correct member is included.
+    // Faulty members can claim any round trip. Skip the longest ones until a correct member is
+    // included.
     var power: VotingPower = 0
     for (span, weight) in spans.sorted(by: { $0.0 > $1.0 }) {
       power += weight
@@ -187,12 +190,13 @@ struct Pacemaker: Sendable {
 
   /// The length of a turn.
   var turn: Micros {
-    // Back-offs differ. If one replica's turn ended early, the others would time out, and back off further.
+    // Back-offs differ. If one replica's turn ended early, the others would time out, and back off
+    // further.
     max(Micros(parameters.turn), viewTimeout(after: hasExecuted ? 0 : backoff) * 2)
   }
 
-  /// Advances the turn's clock. It runs while there is work, and for an eighth of a turn afterwards:
-  /// replicas see short pauses differently, and would end the turn far apart.
+  /// Advances the turn's clock. It runs while there is work, and for an eighth of a turn
+  /// afterwards: replicas see short pauses differently, and would end the turn far apart.
   mutating func count(hasWork: Bool, at now: Micros) {
     used = used + (min(now, stopsAt ?? now) - countedAt)
     countedAt = now
@@ -207,4 +211,6 @@ struct Pacemaker: Sendable {
 
   /// Whether more than half of the turn is over.
   var isTurnEnding: Bool { used >= turn / 2 }
+
+  var isQuarterOver: Bool { used >= turn / 4 }
 }

@@ -1,9 +1,9 @@
-/// The place in the network's history from which a replica votes: its stable checkpoint, and the epoch,
-/// members and parameters that this checkpoint names.
+/// The place in the network's history from which a replica votes: its stable checkpoint, and the
+/// epoch, members and parameters that this checkpoint names.
 ///
-/// These are one fact. A replica whose checkpoint was ahead of its epoch would vote on blocks that belong
-/// to other members, so a position can't be made without the members that its certificate names.
-/// `Replica.adopt(_:)` is the only function that changes a replica's position.
+/// These are one fact. A replica whose checkpoint was ahead of its epoch would vote on blocks that
+/// belong to other members, so a position can't be made without the members that its certificate
+/// names. `Replica.adopt(_:)` is the only function that changes a replica's position.
 package struct Position: Sendable {
   package let epoch: Epoch
   let members: Membership
@@ -14,8 +14,8 @@ package struct Position: Sendable {
   package let low: SequenceNumber
   /// The digest of the block at the low watermark, or that of the genesis.
   package let lastBlock: Digest
-  /// The next sequence at which the epoch may end. The members of later blocks aren't known until its
-  /// checkpoint is stable.
+  /// The next sequence at which the epoch may end. The members of later blocks aren't known until
+  /// its checkpoint is stable.
   let possibleEnd: SequenceNumber
 
   /// The position at which a network begins.

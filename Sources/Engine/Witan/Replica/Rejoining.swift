@@ -11,20 +11,20 @@
 ///    until an epoch ends whose last block that quorum hadn't executed.
 ///
 /// **Proof.** Let *s* be the stable checkpoint that the replica knew before the loss. A quorum had
-/// executed *s*. It shares a correct member with the quorum of step 1, so that *s* ≤ *c*. The replica
-/// voted for blocks and states at most one window above *s*, and thus up to *c* + window. It asked
-/// only for the next view after one that a quorum had asked for, which is *v* at most by the same
-/// argument. All later view-changes include a checkpoint above its earlier commits. An epoch that
-/// ends after *c* is followed by one in which the replica hasn't voted.
+/// executed *s*. It shares a correct member with the quorum of step 1, so that *s* ≤ *c*. The
+/// replica voted for blocks and states at most one window above *s*, and thus up to *c* + window.
+/// It asked only for the next view after one that a quorum had asked for, which is *v* at most by
+/// the same argument. All later view-changes include a checkpoint above its earlier commits. An
+/// epoch that ends after *c* is followed by one in which the replica hasn't voted.
 ///
 /// The probes contain a nonce, so that the answers are from after the loss. A correct member never
 /// reports less than a checkpoint that it voted for.
 ///
 /// The proof needs at most f faulty members in the epoch of step 1, including this replica. That
 /// epoch may be long over, and its members' answers can't be slashed. Therefore the state that ends
-/// the rejoining must also have a timestamp from after the loss. A quorum of former members would have to
-/// certify a false one. They are trusted not to during the trusting period, and a ``Host`` doesn't rejoin
-/// from an older state.
+/// the rejoining must also have a timestamp from after the loss. A quorum of former members would
+/// have to certify a false one. They are trusted not to during the trusting period, and a ``Host``
+/// doesn't rejoin from an older state.
 public struct Rejoining: Equatable, Sendable, Canonical {
   /// The last place where the replica may have voted.
   struct Limit: Equatable, Sendable, Canonical {
@@ -121,6 +121,7 @@ extension Replica {
     guard isOver else { return }
     takeSeat()
     effects.report(.votesAgain)
+    sendStatus(into: &effects)
     advance(from: window.low.next, into: &effects)
   }
 }

@@ -12,7 +12,8 @@ extension Replica {
     if let earlyOrStale = earlyOrStale(proposal.statement, message) {
       return earlyOrStale.rejection
     }
-    let (sequence, digest) = (proposal.statement.sequence, proposal.body.digest)
+    let sequence = proposal.statement.sequence
+    let digest = proposal.body.digest
     // Blocks up to here were selected by the new-view, even if this replica doesn't have them yet.
     if let base = openedBy?.newView.statement.sequence, sequence <= base { return .staleSequence }
     if endsEpoch(before: sequence) { return keepEarly(message, or: .aboveWindow) }
@@ -318,10 +319,11 @@ extension Replica {
     return true
   }
 
-  /// Whether this replica becomes prepared. It needs a valid block, its own vote if it may give one, prepares
-  /// of a quorum (including the leader's proposal), no other decided block at this sequence, and
-  /// all earlier slots prepared or decided. Because of this order, the view-changes of any quorum
-  /// contain every decided block and its ancestors, so that a new view never has a gap.
+  /// Whether this replica becomes prepared. It needs a valid block, its own vote if it may give
+  /// one, prepares of a quorum (including the leader's proposal), no other decided block at this
+  /// sequence, and all earlier slots prepared or decided. Because of this order, the view-changes
+  /// of any quorum contain every decided block and its ancestors, so that a new view never has a
+  /// gap.
   @inline(__always)
   private mutating func canPrepare(_ sequence: SequenceNumber) -> Bool {
     guard !window[sequence].isPrepared,

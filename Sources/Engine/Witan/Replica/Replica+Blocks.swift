@@ -39,7 +39,8 @@ extension Replica {
     requestBlock(digest, at: next, into: &effects)
   }
 
-  /// Whether a frame has a block or pages that this replica would refuse. Only its first bytes are read.
+  /// Whether a frame has a block or pages that this replica would refuse. Only its first bytes are
+  /// read.
   mutating func isUnrequested(_ frame: [UInt8]) -> Bool {
     guard frame.count > 1 else { return false }
     if frame[1] == StatementKind.chunk.rawValue { return !transfer.isActive }
@@ -53,7 +54,8 @@ extension Replica {
     return slot.isDecided || slot.commits.digest(reaching: quorum, members: members) != offer.digest
   }
 
-  /// Whether a frame has a proposal that this replica has, or no longer needs. Only its first bytes are read.
+  /// Whether a frame has a proposal that this replica has, or no longer needs. Only its first bytes
+  /// are read.
   mutating func isRedundant(proposal frame: [UInt8]) -> Bool {
     guard let proposal = Statement(.prePrepare, beginning: frame), proposal.epoch == position.epoch,
       proposal.view == view, phase == .active
@@ -100,7 +102,8 @@ extension Replica {
   mutating func receive(
     fetchBlock query: SignedStatement, seat: Seat, into effects: inout Effects
   ) -> Rejection? {
-    let (sequence, digest) = (query.statement.sequence, query.statement.digest)
+    let sequence = query.statement.sequence
+    let digest = query.statement.digest
     if let fault = wrongEpoch(query.statement.epoch) { return fault }
     guard window.keeps(sequence), let block = window[sequence].block(digest) else { return nil }
     // A view may have to propose the blocks that this replica is locked on. Therefore each member
@@ -116,15 +119,17 @@ extension Replica {
     return nil
   }
 
-  /// Sends a proposal again, with the requests that a backup lacks. That is free once for each proposal: a client
-  /// causes it, and could otherwise use up the backups' allowances, and so depose the leader.
+  /// Sends a proposal again, with the requests that a backup lacks. That is free once for each
+  /// proposal: a client causes it, and could otherwise use up the backups' allowances, and so
+  /// depose the leader.
   mutating func receive(
     _ query: Sealed<MissingRequests>, seat: Seat, into effects: inout Effects
   ) -> Rejection? {
     let sequence = query.statement.sequence
     if let fault = wrongEpoch(query.statement.epoch) { return fault }
     guard isLeader, phase == .active, query.statement.view == view else { return .staleView }
-    // A proposal that the application is still validating may be withdrawn, and its signature must not leave.
+    // A proposal that the application is still validating may be withdrawn, and its signature must
+    // not leave.
     guard window.contains(sequence), !isSelected(sequence),
       let proposal = window[sequence].proposal,
       proposal.isVotedFor, let block = window[sequence].proposedBlock

@@ -15,7 +15,8 @@ extension Replica {
       let vote = sign(.checkpoint, view: 0, sequence: sequence, digest: summary.digest)
       // Executing a block again, after a restart or on a replaced state, may lead to another state.
       // A replica that signs two states is convicted. Therefore its first vote stands, and the
-      // others' certificate shows which state is right. If there is none, only a successor genesis helps.
+      // others' certificate shows which state is right. If there is none, only a successor genesis
+      // helps.
       let outcome = checkpoints.add(vote, seat: seat, members: members)
       if outcome == .counted || outcome == .duplicate {
         effects.append(.send(.checkpoint(vote), to: nil))
@@ -144,12 +145,13 @@ extension Replica {
     guard isNewEpoch else { return }
     beginTerm(into: &effects)
     // Messages that other members sent before this replica knew them are lost.
-    sendStatus(into: &effects)
+    if !isFollower { sendStatus(into: &effects) }
     effects.report(.enteredEpoch(epoch, members))
     effects.report(.enteredView(epoch, view, leader: currentLeader))
   }
 
-  /// Requests that were proposed below a checkpoint, but not decided here, may still have to be proposed.
+  /// Requests that were proposed below a checkpoint, but not decided here, may still have to be
+  /// proposed.
   private mutating func returnRequests(upTo end: SequenceNumber, into effects: inout Effects) {
     var requests: [Request] = []
     for raw in window.sequences where raw <= end.rawValue {

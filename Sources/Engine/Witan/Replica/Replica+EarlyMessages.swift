@@ -8,8 +8,9 @@ extension Replica {
 
   /// Returns nil for a message of this epoch, this view and the window.
   @inline(__always)
-  mutating func earlyOrStale(_ statement: Statement, _ message: Verified<Message>) -> EarlyOrStale?
-  {
+  mutating func earlyOrStale(
+    _ statement: Statement, _ message: Verified<Message>
+  ) -> EarlyOrStale? {
     if let fault = wrongEpoch(statement.epoch) { return EarlyOrStale(rejection: fault) }
     guard statement.view == view, phase == .active else {
       return EarlyOrStale(
@@ -23,8 +24,8 @@ extension Replica {
     return nil
   }
 
-  /// Whether a vote only adds to a complete quorum, so that its signature needn't be checked. Where votes
-  /// differ, each may be evidence.
+  /// Whether a vote only adds to a complete quorum, so that its signature needn't be checked. Where
+  /// votes differ, each may be evidence.
   mutating func isRedundant(_ vote: SignedStatement) -> Bool {
     let statement = vote.statement
     let sequence = vote.statement.sequence

@@ -87,6 +87,7 @@ extension Replica {
   private mutating func receive(
     _ message: Verified<Message>, into effects: inout Effects
   ) -> Rejection? {
+    if case .feed(let feed) = message.value { return receive(feed, into: &effects) }
     guard let seat = message.seat else { return .unsolicited }
     switch message.value {
     case .prePrepare(let proposal): return receive(proposal, as: message, into: &effects)
@@ -103,14 +104,16 @@ extension Replica {
     case .fetchState(let query): return receive(query, into: &effects)
     case .manifest(let manifest):
       return receive(manifest.body, from: manifest.signer, into: &effects)
-    case .chunk(let chunk): return receive(chunk, into: &effects)
+    case .chunk(let chunk): return receive(chunk.body, from: chunk.signer, into: &effects)
     case .evidence(let evidence): return receive(evidence.body, into: &effects)
-    case .prepare, .commit, .proved, .request, .compactPrePrepare: return .unsolicited
+    case .prepare, .commit, .proved, .request, .compactPrePrepare, .feed: return .unsolicited
     }
   }
 
   /// Performs the steps that may follow from any input: executes, proposes, and watches the leader.
   mutating func settle(into effects: inout Effects) {
+    if !following.sources.isEmpty { follow(into: &effects) }
+    if feeding.hasSubscribers { feedSubscribers(into: &effects) }
     if rejoining != nil { endRejoining(into: &effects) }
     if isAbstaining, isLeader { leave(for: view.next, because: nil, into: &effects) }
     executeNext(into: &effects)
@@ -138,7 +141,7 @@ extension Replica {
     // The relaying replica may know only one of two conflicting statements, and may have been asked
     // for it.
     let rejection = message.isRelayed && rejection == .equivocation ? .duplicate : rejection
-    if let signed, !message.isRelayed, PeerAllowances.cost(of: rejection) > 0 {
+    if let signed, message.seat != nil, !message.isRelayed, PeerAllowances.cost(of: rejection) > 0 {
       allowances.charge(account(of: signed.signer), for: rejection, at: now)
     }
     effects.report(.rejected(rejection, kind: signed?.statement.kind, from: signed?.signer))

@@ -73,8 +73,8 @@ extension Replica {
     }
   }
 
-  /// The first block of a view is executed or times out, even after the turn. If blocks needed longer than a
-  /// turn, each view would otherwise discard one, and the time-out would never grow.
+  /// The first block of a view is executed or times out, even after the turn. If blocks needed
+  /// longer than a turn, each view would otherwise discard one, and the time-out would never grow.
   private mutating func awaitsFirstBlock() -> Bool { !pacemaker.hasExecuted && wholeWait() != nil }
 
   @inline(__always)

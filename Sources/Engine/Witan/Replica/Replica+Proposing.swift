@@ -18,8 +18,9 @@ struct Proposer: Sendable {
   /// that it accepts alone: after a refusal the next block has half as many, and after a valid
   /// block the limit doubles.
   var limit = UInt32.max
-  /// Each client's first request in withdrawn blocks. They are proposed before any other: at the end of
-  /// the queue, one could be part of a refused block each time. A client's further requests wait for its turn.
+  /// Each client's first request in withdrawn blocks. They are proposed before any other: at the
+  /// end of the queue, one could be part of a refused block each time. A client's further requests
+  /// wait for its turn.
   var withdrawn: [Request] = []
 
   mutating func recordValid() { limit = limit > .max / 2 ? .max : limit * 2 }
@@ -123,7 +124,13 @@ extension Replica {
       let parent = parent(of: sequence)
     else { return }
     proposer.demand.needsBlock = false
-    if !hasCheckpoint(before: sequence) { propose([], at: sequence, after: parent, into: &effects) }
+    guard !hasCheckpoint(before: sequence) else { return }
+    propose([], at: sequence, after: parent, into: &effects)
+    while phase == .active, let next = nextToPropose, next <= proposer.demand.lastEmptyBlock,
+      let previous = self.parent(of: next)
+    {
+      propose([], at: next, after: previous, into: &effects)
+    }
   }
 
   /// Whether a block that isn't executed yet will, or may, be followed by a checkpoint.

@@ -29,8 +29,8 @@ extension Replica {
   /// sequence the first one counts.
   private mutating func restoreVotes(on summaries: [CheckpointSummary]) {
     guard let seat = ownSeat else { return }
-    // A crash may leave the installed state of a later epoch without its certificate. A vote for it would
-    // convict this replica.
+    // A crash may leave the installed state of a later epoch without its certificate. A vote for it
+    // would convict this replica.
     for summary in summaries
     where window.contains(summary.sequence) && !endsEpoch(before: summary.sequence) {
       let vote = sign(.checkpoint, view: 0, sequence: summary.sequence, digest: summary.digest)

@@ -1,11 +1,23 @@
 /// The part that each member takes, as far as its statuses show.
 struct Standings: Sendable {
   /// The latest status of each seat. Empty until the first one.
-  fileprivate var latest: [(standing: StatusBody.Standing, at: Micros)?] = []
+  fileprivate var latest: [(standing: StatusBody.Standing, unheard: [ReplicaID], at: Micros)?] = []
+  /// The members that this replica reports as unheard.
+  fileprivate(set) var unheard: [ReplicaID] = []
   /// The time until which a member is taken to be rejoining.
   fileprivate var rejoiningUntil: Micros = 0
+  /// The member for which blocks and views pass quickly, and the limits of that.
+  fileprivate var haste: (seat: Seat, until: Micros, lastBlock: SequenceNumber)?
+  /// The time at which each member has made up for the haste that it has caused.
+  fileprivate var hasteDebts: [ReplicaID: Micros] = [:]
 
-  mutating func beginEpoch() { latest = [] }
+  mutating func beginEpoch(of members: Membership) {
+    latest = []
+    unheard = []
+    haste = nil
+    // any order: each entry is judged alone
+    hasteDebts = hasteDebts.filter { members.seat(of: $0.key) != nil }
+  }
 }
 
 extension Replica {
@@ -13,11 +25,42 @@ extension Replica {
     rejoining != nil ? .rejoining : lacksState || split != nil ? .lackingState : .voting
   }
 
-  mutating func record(_ standing: StatusBody.Standing, of seat: Seat) {
+  mutating func record(_ status: StatusBody, of seat: Seat, into effects: inout Effects) {
     if standings.latest.isEmpty { standings.latest = Array(repeating: nil, count: members.count) }
-    standings.latest[seat.index] = (standing, now)
-    guard standing == .rejoining, parameters.certificationDelay > .zero else { return }
+    standings.latest[seat.index] = (status.standing, status.unheard, now)
+    let member = members[seat].id
+    standings.unheard.removeAll { $0 == member }
+    guard status.standing == .rejoining, parameters.certificationDelay > .zero else {
+      if standings.haste?.seat == seat { standings.haste = nil }
+      return
+    }
     standings.rejoiningUntil = now + statusInterval * 2
+    if !isInHaste { beginHaste(for: seat) }
+    // That leader proposes nothing, and can't ask for the next view itself.
+    if seat == leader, phase == .active { leave(for: view.next, because: nil, into: &effects) }
+  }
+
+  /// A faulty member can claim to rejoin at any time, and would cut the turns of all other leaders
+  /// short. So each member gets haste only three times in a row, and then once in sixteen rounds of
+  /// all leaders.
+  private mutating func beginHaste(for seat: Seat) {
+    let price = pacemaker.turn * UInt64(16 * members.count)
+    let debt = max(now, standings.hasteDebts[members[seat].id] ?? 0)
+    guard debt - now <= price * 2 else { return }
+    standings.hasteDebts[members[seat].id] = debt + price
+    standings.haste = (seat, now + pacemaker.turn * 2, executed.advanced(by: 2 * parameters.window))
+  }
+
+  private var isInHaste: Bool { standings.haste.map { now < $0.until } ?? false }
+
+  /// The last block that a leader proposes without a pause for a rejoining member, or zero.
+  var lastHastyBlock: SequenceNumber { isInHaste ? standings.haste?.lastBlock ?? 0 : 0 }
+
+  /// A rejoining member needs two further views. The backups follow a leader that leaves.
+  mutating func endTurnForRejoining(into effects: inout Effects) {
+    guard isLeader, phase == .active, isInHaste, pacemaker.hasExecuted, pacemaker.isQuarterOver
+    else { return }
+    leave(for: view.next, because: nil, into: &effects)
   }
 
   /// Whether a member needs blocks and views to pass before it can vote again.
@@ -30,25 +73,41 @@ extension Replica {
     return max(pacemaker.retransmission * Self.idleRounds, pacemaker.repetition) * UInt64(laps)
   }
 
-  /// Whether a quorum is in this replica's epoch. Fewer members won't do: they may be faulty, or left behind
-  /// as well. The replica assumes so until its first regular status can have been answered.
+  /// Whether a quorum is in this replica's epoch. Fewer members won't do: they may be faulty, or
+  /// left behind as well. The replica assumes so until its first regular status can have been
+  /// answered.
   var hearsQuorum: Bool {
     rounds.number <= Self.idleRounds
       || quorum.isReached(by: members.power(of: peerStandings.map(\.peer) + [id]))
   }
 
-  /// The standings that other members have recently reported.
-  package var peerStandings: [(peer: ReplicaID, standing: StatusBody.Standing)] {
-    let silence = max(.seconds(5), statusInterval * 2)
+  /// What other members have recently reported.
+  package var peerStandings:
+    [(peer: ReplicaID, standing: StatusBody.Standing, unheard: [ReplicaID])]
+  {
+    let silence = silence
     return zip(members.members, standings.latest).compactMap { member, last in
-      last.flatMap { now - $0.at <= silence ? (member.id, $0.standing) : nil }
+      last.flatMap { now - $0.at <= silence ? (member.id, $0.standing, $0.unheard) : nil }
     }
+  }
+
+  /// The time without a status after which a member counts as unheard.
+  private var silence: Micros { max(.seconds(5), statusInterval * 2) }
+
+  package var unheardMembers: [ReplicaID] { standings.unheard }
+
+  mutating func updateUnheard() {
+    let silence = silence
+    let unheard = zip(members.members, standings.latest).filter { member, last in
+      member.id != id && now - (last?.at ?? rounds.start) > silence
+    }
+    standings.unheard = unheard.prefix(StatusBody.unheardLimit).map(\.0.id)
   }
 }
 
 extension Membership {
-  /// The number of these members that can fail, whichever they are, while the rest is a quorum. Nil if they
-  /// are no quorum.
+  /// The number of these members that can fail, whichever they are, while the rest is a quorum. Nil
+  /// if they are no quorum.
   public func toleratedFailures(among voting: some Sequence<ReplicaID>) -> Int? {
     var powers = voting.map { power(of: [$0]) }.sorted()
     var count: Int?

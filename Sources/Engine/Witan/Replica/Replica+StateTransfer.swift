@@ -11,8 +11,8 @@ extension Replica {
       || checkpoints.credibleClaim(above: execution.executed, members: members) != nil
   }
 
-  /// Whether the latest known epoch doesn't have this replica, so that no peer would send it a state. It
-  /// still asks for later changes of members, which show if it is added again.
+  /// Whether the latest known epoch doesn't have this replica, so that no peer would send it a
+  /// state. It still asks for later changes of members, which show if it is added again.
   var isRemoved: Bool { verifier.latestEpoch > 0 && !lineage.hasMember(id) }
 
   /// Whether the state is damaged, or older than the stable checkpoint.
@@ -25,8 +25,8 @@ extension Replica {
 
   /// Asks a few peers, which change each time, for the latest stable checkpoint.
   mutating func askForManifest(into effects: inout Effects) {
-    // After a start from the end of an epoch, its members may be the only ones with a state. After later
-    // changes, only the latest members may have one that is recent enough.
+    // After a start from the end of an epoch, its members may be the only ones with a state. After
+    // later changes, only the latest members may have one that is recent enough.
     let signers = stable.flatMap { $0.sequence > executed ? lineage.members(of: $0.epoch) : nil }
     var peers: [ReplicaID] = []
     var seen: Set = [id]
@@ -35,7 +35,7 @@ extension Replica {
     }
     rounds.manifestQueries += 1
     // Members that have forgotten this replica's epoch know it only by its latest key.
-    for key in hearsQuorum ? [signer] : keyring.all {
+    for key in hearsQuorum && !isFollower ? [signer] : keyring.all {
       let query = seal(StateQuery(knownEpoch: verifier.latestEpoch), sequence: 0, with: key)
       for step in 0..<min(3, peers.count) {
         let peer = peers[(rounds.manifestQueries + step) % peers.count]
@@ -44,9 +44,9 @@ extension Replica {
     }
   }
 
-  private func seal(_ query: StateQuery, sequence: SequenceNumber, with key: Signer)
-    -> Sealed<StateQuery>
-  {
+  private func seal(
+    _ query: StateQuery, sequence: SequenceNumber, with key: Signer
+  ) -> Sealed<StateQuery> {
     Sealed(
       .fetchState, query, epoch: position.epoch, view: view, sequence: sequence, by: id, with: key,
       chain: chain)
@@ -81,8 +81,14 @@ extension Replica {
   /// Sends pages of the state to the replica that requested them.
   mutating func send(_ pages: [Page], for ticket: ChunkTicket, into effects: inout Effects) {
     // The replica may have been removed while the pages were read.
-    guard !pages.isEmpty, lineage.hasMember(ticket.replica) else { return }
+    let mayRead =
+      ticket.isForFeed
+      ? key(ofSubscriber: ticket.replica) != nil : lineage.hasMember(ticket.replica)
+    guard !pages.isEmpty, mayRead else { return }
     let chunk = StateChunk(query: ticket.query.statementDigest, pages: pages)
+    if ticket.isForFeed {
+      return send(.chunk(chunk), at: ticket.sequence, to: ticket.replica, into: &effects)
+    }
     // A replica that fetches a state has its certificate, and knows the members up to then.
     let knownEpoch =
       checkpoints.servable(at: ticket.sequence)?.summary.epoch ?? ticket.query.knownEpoch
@@ -93,14 +99,11 @@ extension Replica {
   /// Sends the latest certified state that this replica can serve, and the epoch changes that lead
   /// to it. A removed member gets only the changes.
   func sendManifest(to peer: ReplicaID, knownEpoch: Epoch, into effects: inout Effects) {
-    let steps = lineage.changes(after: knownEpoch)
-    let part = Array(steps.prefix(Bounds.lineage))
-    let offersState = steps.count == part.count && lineage.hasMember(peer)
-    let certificate = offersState ? servableCertificate : nil
-    guard certificate != nil || !part.isEmpty else { return }
-    let manifest = Manifest(lineage: part, certificate: certificate)
+    let manifest = manifest(after: knownEpoch, offeringState: lineage.hasMember(peer))
+    let certificate = manifest.certificate
+    guard certificate != nil || !manifest.lineage.isEmpty else { return }
     // Signed for the last epoch that the manifest leads to: the peer may not know later ones.
-    let epoch = certificate == nil ? part.last?.certificate.summary.epoch : nil
+    let epoch = certificate == nil ? manifest.lineage.last?.certificate.summary.epoch : nil
     let (identity, signer) = identity(in: epoch ?? position.epoch, for: knownEpoch)
     effects.append(
       .send(
@@ -109,6 +112,14 @@ extension Replica {
             .manifest, manifest, epoch: identity, sequence: certificate?.sequence ?? 0,
             by: id, with: signer, chain: chain)),
         to: peer))
+  }
+
+  /// The next changes of members after an epoch. A state follows only the last of them.
+  func manifest(after knownEpoch: Epoch, offeringState: Bool) -> Manifest {
+    let steps = lineage.changes(after: knownEpoch)
+    return Manifest(
+      lineage: Array(steps.prefix(Bounds.lineage)),
+      certificate: offeringState && steps.count <= Bounds.lineage ? servableCertificate : nil)
   }
 
   /// Signs a message for a peer that knows the members up to `knownEpoch`.
@@ -213,8 +224,9 @@ extension Replica {
     return nil
   }
 
-  /// Selects the states that would take this replica further. A state isn't worth fetching if correct
-  /// members must have a later one: a Byzantine peer could offer one old state after the other forever.
+  /// Selects the states that would take this replica further. A state isn't worth fetching if
+  /// correct members must have a later one: a Byzantine peer could offer one old state after the
+  /// other forever.
   private var usefulStates: (Position) -> Bool {
     let least = max(transfer.oldestUseful, execution.isTrusted ? execution.executed.next : 0)
     return { [position] in $0.low >= least && ($0.epoch == position.epoch || position.precedes($0))
@@ -243,15 +255,22 @@ extension Replica {
     let holders = [certificate.epoch, certificate.summary.epoch].map {
       lineage.members(of: $0) ?? members
     }
-    let peers = holders.flatMap(StateTransfer.Peer.all).filter { $0.id != id }
+    let peers =
+      isFollower
+      ? following.sources.map { StateTransfer.Peer(id: $0, share: 1) }
+      : holders.flatMap(StateTransfer.Peer.all).filter { $0.id != id }
     let questions = transfer.nextQueries(
       peers: peers, knownEpoch: verifier.latestEpoch, now: now, timeout: fetchTimeout)
     let probe = transfer.nextProbe(
       peers: peers, knownEpoch: verifier.latestEpoch, now: now, timeout: fetchTimeout)
     let key = lineage.latestMembers.flatMap { keyring.key(of: id, among: $0) } ?? signer
     for case (let body, let peer)? in questions + [probe] {
-      let query = seal(body, sequence: certificate.sequence, with: key)
-      effects.append(.send(.fetchState(query), to: peer))
+      if isFollower {
+        send(.fetch(body), at: certificate.sequence, to: peer, into: &effects)
+      } else {
+        let query = seal(body, sequence: certificate.sequence, with: key)
+        effects.append(.send(.fetchState(query), to: peer))
+      }
     }
     timers.set(.fetch, at: now + fetchTimeout)
   }
@@ -259,14 +278,16 @@ extension Replica {
   /// The time to wait for a chunk while they arrive quickly.
   private var fetchTimeout: Micros { pacemaker.retransmission * 2 }
 
-  mutating func receive(_ chunk: Sealed<StateChunk>, into effects: inout Effects) -> Rejection? {
-    guard let isValid = transfer.settle(chunk.body, from: chunk.signer, at: now) else {
+  mutating func receive(
+    _ chunk: StateChunk, from peer: ReplicaID, into effects: inout Effects
+  ) -> Rejection? {
+    guard let isValid = transfer.settle(chunk, from: peer, at: now) else {
       return .unsolicited
     }
     if isValid {
-      effects.append(.store(chunk.body.pages))
+      effects.append(.store(chunk.pages))
     } else {
-      effects.report(.invalidChunk(chunk.signer))
+      effects.report(.invalidChunk(peer))
     }
     continueTransfer(into: &effects)
     return nil
@@ -298,7 +319,8 @@ extension Replica {
     if position.precedes(target) {
       move(to: target, into: &effects)
     } else {
-      // The certificate, or a later one, has moved the window already. A restart needs it with the state.
+      // The certificate, or a later one, has moved the window already. A restart needs it with the
+      // state.
       effects.append(.persist(.stable(certificate)))
     }
     if position.epoch == epoch { offerProposalsAnew(into: &effects) }

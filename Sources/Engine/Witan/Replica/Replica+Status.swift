@@ -20,11 +20,15 @@ extension Replica {
   /// Requests everything that this replica lacks.
   mutating func beginRound(into effects: inout Effects) {
     rounds.number &+= 1
+    guard !isFollower else {
+      beginFeedRound(into: &effects)
+      return timers.set(.status, at: now + feedRound)
+    }
     // Without a seat, this replica doesn't know which of its keys the members know now.
     // The second term changes the key between idle rounds, too.
     let turn = rounds.number &+ rounds.number / Self.idleRounds
     if ownSeat == nil { keyring.select(inTurn: turn) }
-    let isStuck = phase == .changingView || isBehind || isWaiting
+    let isStuck = phase == .changingView || isBehind || isWaiting || rejoining != nil
     let isIdleRound = rounds.number.isMultiple(of: Self.idleRounds)
     if isStuck || isIdleRound { sendStatus(into: &effects) }
     if rounds.number.isMultiple(of: 4), let viewChange = ownViewChange {
@@ -47,8 +51,12 @@ extension Replica {
       && checkpoints.image(at: executed) != nil
       && now - pacemaker.progressAt >= pacemaker.retransmission
     let isLacking = (needsTransfer || waitsForCertificate || lacksCertificate) && !transfer.isActive
-    // The others may be in an epoch that this replica doesn't know of, whatever it believes that it needs.
+    // The others may be in an epoch that this replica doesn't know of, whatever it believes that it
+    // needs.
     if isLacking && !isRemoved || isIdleRound && !hearsQuorum { askForManifest(into: &effects) }
+    // A member of an earlier epoch may be a follower now, to which only its sources answer.
+    if isIdleRound, !following.sources.isEmpty, !hearsQuorum { beginFeedRound(into: &effects) }
+    endTurnForRejoining(into: &effects)
     if let split = checkpoints.findSplit(savedBefore: now - pacemaker.viewTimeout, members: members)
     {
       effects.report(.split(split))
@@ -72,8 +80,8 @@ extension Replica {
       || checkpoints.credibleClaim(above: execution.executed, members: members) != nil
   }
 
-  /// A restart or repair may put execution back behind a checkpoint that this replica has voted for. A
-  /// ``Rejoining`` relies on answers that never report less.
+  /// A restart or repair may put execution back behind a checkpoint that this replica has voted
+  /// for. A ``Rejoining`` relies on answers that never report less.
   private var furthestExecuted: SequenceNumber {
     let votes = ownSeat.map { checkpoints.votes(of: $0) } ?? []
     return votes.reduce(execution.executed) { max($0, $1.sequence) }
@@ -89,7 +97,8 @@ extension Replica {
       .status,
       StatusBody(
         isChangingView: phase == .changingView, stable: stable?.sequence ?? 0,
-        held: held, firstSeat: UInt32(firstSeat), probe: probe, standing: standing, time: timeOfDay),
+        held: held, firstSeat: UInt32(firstSeat), probe: probe, standing: standing, time: timeOfDay,
+        unheard: standings.unheard),
       view: view,
       sequence: probe.isAnswer ? furthestExecuted : execution.executed)
   }
@@ -97,6 +106,7 @@ extension Replica {
   /// Sends the status to all members of a small network, and to a few of a large one, which change
   /// each time.
   mutating func sendStatus(into effects: inout Effects) {
+    updateUnheard()
     let seats = rounds.nextSeats(among: members.count)
     let probe = Probe(nonce: rounds.nonce, sentAt: now)
     let message = Message.status(status(probe, firstSeat: seats.lowerBound))
@@ -132,7 +142,7 @@ extension Replica {
       return nil
     }
     guard members.seat(of: status.signer) == seat else { return .futureView }
-    record(status.body.standing, of: seat)
+    record(status.body, of: seat, into: &effects)
     guard !probe.isAnswer else { return receive(answer: status, seat: seat) }
     guard allowances.spend(1, by: seat, at: now) else { return .overQuota }
     probe.isAnswer = true
@@ -164,7 +174,8 @@ extension Replica {
   private mutating func helpAcrossEpochs(
     _ status: Status, payer: Seat, into effects: inout Effects
   ) {
-    let (epoch, executed) = (status.statement.epoch, status.statement.sequence)
+    let epoch = status.statement.epoch
+    let executed = status.statement.sequence
     // The members come first: decisions of a later epoch can't be verified without them.
     sendManifest(to: status.signer, knownEpoch: epoch, into: &effects)
     guard lineage.hasMember(status.signer),

@@ -36,7 +36,7 @@ public struct Replica: Sendable {
   /// The latest revision of the application that this program has.
   let revision: Int
 
-  // The place in the network's history: see `Documentation/Reference/CatchingUp.md`.
+  // The place in the network's history: see `Documentation/Reference/Consensus.md`.
   package private(set) var position: Position
   @usableFromInline var lineage: Lineage
   /// Nil if the replica isn't a member, lacks the key that the members know, or may not vote.
@@ -72,13 +72,18 @@ public struct Replica: Sendable {
   var rejoining: Rejoining?
   /// The view to which the votes in the slots belong: the last one that was open here.
   var votedView: View = 0
-  /// The last view in which this replica has prepared new blocks, and that view as of its last restart.
+  /// The last view in which this replica has prepared new blocks, and that view as of its last
+  /// restart.
   var preparing: ViewID?
   var viewAtRestart: ViewID?
 
   // Checkpoints and state transfer.
   var checkpoints: CheckpointBook
   var transfer = StateTransfer()
+
+  // Followers.
+  var following = Following()
+  var feeding = Feeding()
 
   // Time and peers.
   var pacemaker: Pacemaker
@@ -127,8 +132,8 @@ public struct Replica: Sendable {
 
   // MARK: The position
 
-  /// Takes a later position, whether it comes from votes, a state transfer, the journal or a trusted
-  /// checkpoint. Everything that depends on the position follows it here.
+  /// Takes a later position, whether it comes from votes, a state transfer, the journal or a
+  /// trusted checkpoint. Everything that depends on the position follows it here.
   ///
   /// A running replica calls `move(to:into:)`, which also writes the journal.
   mutating func adopt(_ next: Position) {
@@ -150,7 +155,7 @@ public struct Replica: Sendable {
     checkpoints.beginEpoch(peers: members.count)
     early = EarlyMessages(peers: members.count, parameters: parameters)
     allowances = PeerAllowances(peers: members.count + 1)
-    standings.beginEpoch()
+    standings.beginEpoch(of: members)
     transfer.forgetPeers()
     pacemaker.beginEpoch(of: members, parameters: parameters)
   }
@@ -170,7 +175,8 @@ public struct Replica: Sendable {
     }
   }
 
-  /// Stops for good, because this replica's state is inconsistent: further votes might harm the network.
+  /// Stops for good, because this replica's state is inconsistent: further votes might harm the
+  /// network.
   mutating func stop(because fault: String, into effects: inout Effects) {
     brokenInvariant = fault
     ownSeat = nil
@@ -215,7 +221,8 @@ public struct Replica: Sendable {
   @inlinable public var lastBlock: Digest { execution.lastBlock }
   /// The sequence of the last stable checkpoint, or zero before the first one.
   public var stableSequence: SequenceNumber { position.low }
-  /// Whether the replica only follows the others, because it has lost its journal: see ``Rejoining``.
+  /// Whether the replica only follows the others, because it has lost its journal: see
+  /// ``Rejoining``.
   public var hasLostVotes: Bool { rejoining != nil }
   /// The first checkpoint that isn't certified because the members' states differ.
   public var split: StateSplit? { checkpoints.split }
@@ -234,8 +241,8 @@ public struct Replica: Sendable {
   /// The next timer, or nil if none runs.
   package var nextTimer: (kind: Timer, due: Micros)? { timers.first }
 
-  /// Whether the members that the latest known epoch has removed may still connect. They may be the only
-  /// ones with the state, until their successors have certified one.
+  /// Whether the members that the latest known epoch has removed may still connect. They may be the
+  /// only ones with the state, until their successors have certified one.
   package var needsFormerMembers: Bool {
     position.epoch < verifier.latestEpoch || stable?.endsEpoch != false
   }

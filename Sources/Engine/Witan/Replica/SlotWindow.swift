@@ -155,7 +155,8 @@ struct SlotWindow: Sendable {
     }
   }
 
-  /// Resets all slots above the low watermark, where an epoch has ended, and takes the next one's size.
+  /// Resets all slots above the low watermark, where an epoch has ended, and takes the next one's
+  /// size.
   mutating func beginEpoch(size: UInt64) {
     let old = self
     self = SlotWindow(low: low, size: size)

@@ -56,7 +56,8 @@ struct StateTransfer: Sendable {
   /// The missing pages that aren't requested, in the order in which they will be.
   private var missing: [Digest] = []
   private var requests: [Request] = []
-  /// As many pages of the latest size as fit into a chunk, so that long values come in parallel, too.
+  /// As many pages of the latest size as fit into a chunk, so that long values come in parallel,
+  /// too.
   private var pagesPerQuery = Bounds.chunkPages
   /// The number of chunks of the present state that have arrived.
   private var arrived = 0
@@ -86,12 +87,13 @@ struct StateTransfer: Sendable {
   /// The number of time-outs without a chunk after which no peer counts as having the state.
   private static let hopeless: UInt64 = 6
 
-  /// The number of time-outs from which peers are probed with queries for a root. After an outage, an
-  /// answer ends a wait that has grown as long as the outage.
+  /// The number of time-outs from which peers are probed with queries for a root. After an outage,
+  /// an answer ends a wait that has grown as long as the outage.
   private static let stalled: UInt64 = 4
   private var probes = 0
   private var probedAt: Micros = 0
-  /// The peers that have answered a probe since the last chunk. Each can shorten the wait only once.
+  /// The peers that have answered a probe since the last chunk. Each can shorten the wait only
+  /// once.
   private var probed: Set<ReplicaID> = []
 
   var isActive: Bool { target != nil }
@@ -110,8 +112,9 @@ struct StateTransfer: Sendable {
     if offers[index].target.low < target.low { offers[index].target = target }
   }
 
-  /// Chooses another state than the present one, by the power of the peers that offer it. If the first
-  /// offer after a time-out won, a faulty peer could send offers without pause, and never serve one.
+  /// Chooses another state than the present one, by the power of the peers that offer it. If the
+  /// first offer after a time-out won, a faulty peer could send offers without pause, and never
+  /// serve one.
   mutating func nextOffer(among peers: [Peer], where isUseful: (Position) -> Bool) -> (
     peer: ReplicaID, target: Position
   )? {
@@ -183,8 +186,8 @@ struct StateTransfer: Sendable {
     return !members.quorum.includesCorrect(others.reduce(0) { $0 + $1.power })
   }
 
-  /// Selects the pages to request now, and a peer for each query. Peers that sent invalid chunks are
-  /// excluded.
+  /// Selects the pages to request now, and a peer for each query. Peers that sent invalid chunks
+  /// are excluded.
   mutating func nextQueries(
     peers: [Peer], knownEpoch: Epoch, now: Micros, timeout: Micros
   ) -> [(StateQuery, ReplicaID)] {

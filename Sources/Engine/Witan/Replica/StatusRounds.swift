@@ -1,12 +1,13 @@
-/// Counts the rounds in which a replica asks for what it lacks, so that it asks other peers each time.
+/// Counts the rounds in which a replica asks for what it lacks, so that it asks other peers each
+/// time.
 struct StatusRounds: Sendable {
   /// Distinguishes this run of the replica from earlier ones, in the answers to its probes.
   var nonce: UInt64 = 0
   /// The time at which this run began.
   var start: Micros = 0
   var number: UInt64 = 0
-  /// The number of queries for manifests. The number of the round won't do to choose their receivers: an
-  /// idle replica asks only in every sixteenth.
+  /// The number of queries for manifests. The number of the round won't do to choose their
+  /// receivers: an idle replica asks only in every sixteenth.
   var manifestQueries = 0
   /// The first seat that receives the next status.
   private var firstAsked = 0

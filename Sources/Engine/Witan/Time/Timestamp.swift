@@ -1,7 +1,7 @@
 /// A time of day, such as that of a block. Its raw value is the number of microseconds since 1970.
 ///
-/// Adding or subtracting a `Duration` gives a time between 1970 and ``distantFuture``, so no duration from a
-/// client can cause a trap.
+/// Adding or subtracting a `Duration` gives a time between 1970 and ``distantFuture``, so no
+/// duration from a client can cause a trap.
 @frozen
 public struct Timestamp: TypedNumber {
   public let rawValue: UInt64

@@ -34,6 +34,8 @@ public enum Bounds {
   public static let administrators = 64
   /// The number of clients in a genesis. Changes can permit any number of others.
   public static let clients = 65_536
+  /// The followers of a network.
+  public static let followers = 16_384
   /// The number of view-changes that a query can ask for.
   public static let wantedViewChanges = 64
   /// The size of a frame. The largest message is a view-change: 64 bytes for each member of a

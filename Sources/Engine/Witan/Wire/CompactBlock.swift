@@ -1,5 +1,5 @@
-/// A block in which some requests are replaced by their digests. Its header covers only the digests, so the
-/// leader's signature for the whole block covers this form, too.
+/// A block in which some requests are replaced by their digests. Its header covers only the
+/// digests, so the leader's signature for the whole block covers this form, too.
 public struct CompactBlock: StatementBody {
   public let header: BlockHeader
   /// The digests of all requests, in order.

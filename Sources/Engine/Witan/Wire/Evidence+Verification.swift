@@ -146,9 +146,7 @@ extension StatementKind {
     switch self {
     case .prePrepare, .prepare, .commit, .checkpoint, .viewChange, .newView: true
     case .status, .fetchBlock, .fetchRequests, .proved, .fetchViewChanges, .block, .decision,
-      .fetchState,
-      .manifest, .chunk,
-      .evidence, .reply, .answer:
+      .fetchState, .manifest, .chunk, .evidence, .reply, .answer, .feed:
       false
     }
   }

@@ -8,7 +8,8 @@ public struct Genesis: Hashable, Sendable, Canonical {
   /// The members of the first epoch.
   public let members: Membership
   public let parameters: Parameters
-  /// The name of the application that the network runs. Nodes, clients and recovery refuse any other.
+  /// The name of the application that the network runs. Nodes, clients and recovery refuse any
+  /// other.
   public let applicationName: String
   /// The root of the application's first state.
   public let applicationRoot: Digest
@@ -20,6 +21,9 @@ public struct Genesis: Hashable, Sendable, Canonical {
   public let administrators: [PublicKey]
   /// The only clients that are served, or nil if all are.
   public let clients: [PublicKey]?
+  /// The nodes that may follow from the start, in the order of their IDs. They have no voting
+  /// power.
+  public let followers: [Member]
   /// The network that this one continues after a ``Succession``, and the state that it took over.
   public private(set) var predecessor: Digest?
   private var inherited: CheckpointSummary?
@@ -30,7 +34,8 @@ public struct Genesis: Hashable, Sendable, Canonical {
   public init(
     name: String, members: [Member], parameters: Parameters = Parameters(),
     applicationName: String = "", applicationRoot: Digest = .zero, applicationData: [UInt8] = [],
-    timestamp: Timestamp = 0, administrators: [PublicKey] = [], clients: [PublicKey]? = nil
+    timestamp: Timestamp = 0, administrators: [PublicKey] = [], clients: [PublicKey]? = nil,
+    followers: [Member] = []
   ) throws(ImpossibleGenesis) {
     let membership: Membership
     do { membership = try Membership(members) } catch { throw .membership(error) }
@@ -44,6 +49,11 @@ public struct Genesis: Hashable, Sendable, Canonical {
     guard administrators.count <= Bounds.administrators, clients?.count ?? 0 <= Bounds.clients,
       Set(administrators).count == administrators.count
     else { throw .keys }
+    let nodes = members + followers
+    guard followers.count <= Bounds.followers, followers.allSatisfy({ $0.power == 0 }),
+      Set(nodes.map(\.id)).count == nodes.count, Set(nodes.map(\.key)).count == nodes.count
+    else { throw .followers }
+    self.followers = followers.sorted { $0.id < $1.id }
     self.administrators = administrators
     self.clients = clients
     self.name = name
@@ -63,7 +73,8 @@ public struct Genesis: Hashable, Sendable, Canonical {
     digest = encodedDigest
   }
 
-  /// The state with which a successor begins. It is trusted with the genesis, and has no signatures.
+  /// The state with which a successor begins. It is trusted with the genesis, and has no
+  /// signatures.
   public var checkpoint: TrustedCheckpoint? {
     inherited.flatMap { state in
       let certificate = CheckpointCertificate(
@@ -73,7 +84,8 @@ public struct Genesis: Hashable, Sendable, Canonical {
     }
   }
 
-  /// The position of the first state: the block before the first one, and the epoch of the first members.
+  /// The position of the first state: the block before the first one, and the epoch of the first
+  /// members.
   package var firstHeight: SequenceNumber { inherited?.sequence ?? 0 }
   package var firstParent: Digest { inherited?.lastBlock ?? digest }
   package var firstEpoch: Epoch { inherited?.epoch ?? 0 }
@@ -90,6 +102,7 @@ public struct Genesis: Hashable, Sendable, Canonical {
     writer.write(administrators)
     writer.write(clients != nil)
     if let clients { writer.write(clients) }
+    writer.write(followers)
     writer.write(predecessor)
     if let inherited { writer.write(inherited) }
   }
@@ -114,13 +127,16 @@ public struct Genesis: Hashable, Sendable, Canonical {
     let clients: [PublicKey]? =
       try reader.readFlag("clients")
       ? reader.readArray("clients", limit: Bounds.clients, minimumSize: 32) : nil
+    let followers: [Member] = try reader.readArray(
+      "followers", limit: Bounds.followers, minimumSize: Member.encodedSize)
     do throws(ImpossibleGenesis) {
       try self.init(
         name: name, members: members.members, parameters: parameters,
         applicationName: applicationName,
         applicationRoot: root, applicationData: applicationData, timestamp: timestamp,
-        administrators: administrators, clients: clients)
+        administrators: administrators, clients: clients, followers: followers)
     } catch { throw .impossible(error) }
+    guard self.followers == followers else { throw .notCanonical("followers") }
     guard let network: Digest = try reader.readOptional("predecessor") else { return }
     succeed(network, from: try reader.read())
     guard let state = checkpoint?.certificate.summary, state.epoch > 0, state.sequence > 0 else {
@@ -136,8 +152,8 @@ public struct Genesis: Hashable, Sendable, Canonical {
     return name
   }
 
-  /// Throws unless the network runs the application with this name. The root of the first state can't
-  /// tell: it is the same for all applications that begin without data.
+  /// Throws unless the network runs the application with this name. The root of the first state
+  /// can't tell: it is the same for all applications that begin without data.
   package func expect(application name: String) throws(OtherApplication) {
     guard name == applicationName else {
       throw OtherApplication(expected: applicationName, given: name)
@@ -166,6 +182,8 @@ public enum ImpossibleGenesis: Error, Hashable, Sendable, CustomStringConvertibl
   case longApplicationData(Int)
   /// There are too many administrators or clients, or an administrator is listed twice.
   case keys
+  /// There are too many followers, or one has voting power, or another node's ID or key.
+  case followers
 
   /// The name of a parameter whose value isn't valid.
   public enum Rule: Hashable, Sendable {
@@ -180,6 +198,8 @@ public enum ImpossibleGenesis: Error, Hashable, Sendable, CustomStringConvertibl
     case .parameter(let rule): rule.description
     case .keys:
       "at most \(Bounds.administrators) different administrators and \(Bounds.clients) clients are allowed"
+    case .followers:
+      "each of at most \(Bounds.followers) followers needs its own ID and key, and no voting power"
     case .longName(let count): "the name has \(count) bytes; at most 256 are allowed"
     case .longApplicationData(let count):
       "the application's data has \(count) bytes; at most \(Bounds.genesisBytes) are allowed"

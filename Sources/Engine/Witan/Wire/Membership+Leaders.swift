@@ -69,9 +69,9 @@ extension Membership {
   }
 
   /// The same with learners, which have no credit, and with other parameters.
-  package func successor(_ next: [Member], parameters: Parameters?) throws(ImpossibleMembership)
-    -> Membership
-  {
+  package func successor(
+    _ next: [Member], parameters: Parameters?
+  ) throws(ImpossibleMembership) -> Membership {
     let first = leader(of: 0)
     let earned = zip(members, credits).enumerated().map { index, entry in
       let share = UInt128(entry.0.power.rawValue) * UInt128(Self.turn)

@@ -3,7 +3,7 @@ public struct Member: Hashable, Sendable, Canonical {
   public let id: ReplicaID
   /// The key that verifies its signatures in this epoch.
   public let key: PublicKey
-  /// Zero for a learner: a new member that follows the others until it has their state.
+  /// Zero for a follower, and for a learner: a new member that doesn't have the state yet.
   public let power: VotingPower
 
   public init(id: ReplicaID, key: PublicKey, power: VotingPower = 1) {
@@ -56,9 +56,9 @@ public struct Membership: Sendable, Canonical {
     try self.init(members, credits: members.map { _ in Self.creditLimit })
   }
 
-  init(_ members: [Member], credits: [UInt64], parameters: Parameters? = nil)
-    throws(ImpossibleMembership)
-  {
+  init(
+    _ members: [Member], credits: [UInt64], parameters: Parameters? = nil
+  ) throws(ImpossibleMembership) {
     changed = parameters.map(ChangedParameters.init)
     let sorted = members.sorted { $0.id < $1.id }
     quorum = Quorum(total: try Self.totalPower(of: sorted))

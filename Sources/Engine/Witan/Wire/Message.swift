@@ -4,7 +4,8 @@
 public indirect enum Message: Equatable, Sendable {
   /// The leader proposes a block.
   case prePrepare(Sealed<Block>)
-  /// The same proposal, with digests for the requests that the receiver should have from their clients.
+  /// The same proposal, with digests for the requests that the receiver should have from their
+  /// clients.
   case compactPrePrepare(Sealed<CompactBlock>)
   /// Asks the leader for those that haven't arrived.
   case fetchRequests(Sealed<MissingRequests>)
@@ -37,6 +38,8 @@ public indirect enum Message: Equatable, Sendable {
   case evidence(Sealed<Evidence>)
   /// The sender has proved the claims of a request.
   case proved(SignedStatement)
+  /// A follower's question, or the answer of its source.
+  case feed(Sealed<Feed>)
   /// A client's request, forwarded by a replica.
   case request(Request)
 
@@ -74,6 +77,7 @@ public indirect enum Message: Equatable, Sendable {
     case .chunk: .chunk
     case .evidence: .evidence
     case .proved: .proved
+    case .feed: .feed
     case .request: nil
     }
   }
@@ -96,6 +100,7 @@ public indirect enum Message: Equatable, Sendable {
     case .manifest(let sealed): sealed.signed
     case .chunk(let sealed): sealed.signed
     case .evidence(let sealed): sealed.signed
+    case .feed(let sealed): sealed.signed
     case .request: nil
     }
   }
@@ -112,7 +117,8 @@ extension SignedStatement {
 }
 
 extension Statement {
-  /// The unverified statement with which a frame begins, if it is of this kind. The body isn't decoded.
+  /// The unverified statement with which a frame begins, if it is of this kind. The body isn't
+  /// decoded.
   init?(_ kind: StatementKind, beginning frame: [UInt8]) {
     let start = frame.count > 1 && frame[1] == Message.compactTag ? 2 : 1
     guard frame.count > start, frame[start] == kind.rawValue,
@@ -143,6 +149,7 @@ extension Message: Canonical {
     case .manifest(let sealed): writer.write(sealed)
     case .chunk(let sealed): writer.write(sealed)
     case .evidence(let sealed): writer.write(sealed)
+    case .feed(let sealed): writer.write(sealed)
     case .request(let request): writer.write(tag: Self.requestTag, request)
     }
   }
@@ -180,6 +187,7 @@ extension Message: Canonical {
     case .chunk: self = .chunk(try Sealed(kind, from: &reader))
     case .evidence: self = .evidence(try Sealed(kind, from: &reader))
     case .proved: self = .proved(try SignedStatement(kind, from: &reader))
+    case .feed: self = .feed(try Sealed(kind, from: &reader))
     case .reply, .answer: throw .unknownTag(tag, of: "message")
     }
   }

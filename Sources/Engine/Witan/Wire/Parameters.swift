@@ -6,8 +6,8 @@ public struct Parameters: Hashable, Sendable, Canonical {
   /// The number of sequences between the watermarks: at least two checkpoint intervals, so that one
   /// can become stable while the next is in progress.
   public var window: UInt64 = 128
-  /// Unless this is 0, the application names the members, and a pending change can take its next step at each
-  /// multiple of it. It is a multiple of the checkpoint interval.
+  /// Unless this is 0, the application names the members, and a pending change can take its next
+  /// step at each multiple of it. It is a multiple of the checkpoint interval.
   public var epochLength: UInt64 = 0
   /// The maximum number of requests in a block.
   public var blockRequestLimit: UInt32 = 256
@@ -18,8 +18,9 @@ public struct Parameters: Hashable, Sendable, Canonical {
   /// The number of client sessions beyond which the one that was idle longest is evicted. Sessions
   /// that were used within two windows stay. Each 4 KiB of a result count as a further session.
   public var sessionLimit: UInt32 = 1 << 18
-  /// The maximum number of sequences for which a request is valid.
-  public var sessionHorizon: UInt64 = 1 << 16
+  /// The maximum number of sequences for which a request is valid. The default lasts a day at 200
+  /// blocks a second, which leaves time to sign a request offline.
+  public var sessionHorizon: UInt64 = 1 << 24
   /// The view time-out until round trips are measured. A leader's turn is four times as long.
   public var viewTimeout: Duration = .seconds(2)
   /// The minimum view time-out.
@@ -29,29 +30,33 @@ public struct Parameters: Hashable, Sendable, Canonical {
   /// The longest time that a leader gathers requests while its previous block is undecided. An idle
   /// network never waits.
   public var batchDelay: Duration = .milliseconds(20)
-  /// The time after a write at which the leader adds an empty block, so that the write can be read with
-  /// a proof, and its events are delivered. With 0, these wait for the checkpoint interval, and a
-  /// rejoining member waits for load.
+  /// The time after a write at which the leader adds an empty block, so that the write can be read
+  /// with a proof, and its events are delivered. With 0, these wait for the checkpoint interval,
+  /// and a rejoining member waits for load.
   public var certificationDelay: Duration = .milliseconds(250)
-  /// The size of a ``ReplicatedApplication``'s rows beyond which commands can't add to them. 0 means no limit.
+  /// The size of a ``ReplicatedApplication``'s rows beyond which commands can't add to them. 0
+  /// means no limit.
   public var storageQuota: UInt64 = 0
   /// The revision of the application that is in effect.
   public var revision: UInt32 = 1
   /// The version of Witan's protocol that is in effect.
   public var protocolVersion: UInt32 = 1
-  /// The maximum budget of a claim, in the solver's own steps. A ``ReplicatedApplication``'s request shares it
-  /// between its claims.
+  /// The maximum budget of a claim, in the solver's own steps. A ``ReplicatedApplication``'s
+  /// request shares it between its claims.
   public var claimBudget: UInt32 = 10_000_000
-  /// The maximum cost of a transaction, an alarm or a query: the bytes that it reads, writes, emits and
-  /// returns, and 128 for each row, event and alarm.
+  /// The maximum cost of a transaction, an alarm or a query: the bytes that it reads, writes, emits
+  /// and returns, and 128 for each row, event and alarm.
   public var requestBudget: UInt32 = 2 << 20
-  /// The cost that the requests of a block share. A request that gets too little of it is sent again.
+  /// The cost that the requests of a block share. A request that gets too little of it is sent
+  /// again.
   public var blockBudget: UInt32 = 4 << 20
-  /// The size of a block's requests from which the leader proposes their digests. Backups have the requests from
-  /// their clients, but may have to wait for one. A small block is therefore faster as a whole.
+  /// The size of a block's requests from which the leader proposes their digests. Backups have the
+  /// requests from their clients, but may have to wait for one. A small block is therefore faster
+  /// as a whole.
   public var digestThreshold: UInt32 = 4_096
-  /// The number of written rows above which a checkpoint may store them as a run, and merge them into the rest of
-  /// the state later. Runs make writes to a large state several times cheaper, and proofs longer.
+  /// The number of written rows above which a checkpoint may store them as a run, and merge them
+  /// into the rest of the state later. Runs make writes to a large state several times cheaper, and
+  /// proofs longer.
   public var runThreshold: UInt32 = 256
 
   /// The latest version of the protocol that this library implements.
@@ -65,8 +70,8 @@ public struct Parameters: Hashable, Sendable, Canonical {
     Int(clamping: window.multipliedClamped(by: UInt64(blockByteLimit)))
   }
 
-  /// The number of sequences for which a new request can be valid, even at replicas that are a window
-  /// behind. The later it expires, the more sessions can be evicted before it is forgotten.
+  /// The number of sequences for which a new request can be valid, even at replicas that are a
+  /// window behind. The later it expires, the more sessions can be evicted before it is forgotten.
   package var requestLifetime: UInt64 { sessionHorizon - min(window, sessionHorizon / 2) }
 
   public init() {}
@@ -77,7 +82,8 @@ public struct Parameters: Hashable, Sendable, Canonical {
     sessionHorizon = SequenceNumber(earlier.requestLifetime).advanced(by: window).rawValue
   }
 
-  /// The defaults, but leaders propose each request at once, and nothing else. Blocks can then be counted.
+  /// The defaults, but leaders propose each request at once, and nothing else. Blocks can then be
+  /// counted.
   public static var withoutDelays: Parameters {
     var parameters = Parameters()
     parameters.batchDelay = .zero
@@ -90,8 +96,8 @@ public struct Parameters: Hashable, Sendable, Canonical {
     block.header.height.rawValue.isMultiple(of: checkpointInterval) || block.requests.isEmpty
   }
 
-  /// Once blocks have changed this many bytes, a checkpoint follows the next one. Changes stay in memory
-  /// until they are saved.
+  /// Once blocks have changed this many bytes, a checkpoint follows the next one. Changes stay in
+  /// memory until they are saved.
   package var checkpointBytes: Int { 4 * Int(blockBudget) }
 
   /// The size of a queue of frames, records or requests: sixteen full blocks, within fixed limits.

@@ -12,7 +12,8 @@ public struct Query: Equatable, Sendable, Canonical {
   }
 
   public let client: PublicKey
-  /// Distinguishes this query from earlier ones with the same question, whose answers may be outdated.
+  /// Distinguishes this query from earlier ones with the same question, whose answers may be
+  /// outdated.
   public let number: UInt64
   public let mode: Mode
   /// The last epoch whose members the client knows.

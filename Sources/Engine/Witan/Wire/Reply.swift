@@ -6,7 +6,8 @@ public enum Refusal: UInt8, Error, CaseIterable, Sendable, CustomStringConvertib
   case expired = 2
   /// A request of this client with this number or a higher one ran before.
   case stale = 3
-  /// The request is so old that the session which may have run it was evicted. It won't run any more.
+  /// The request is so old that the session which may have run it was evicted. It won't run any
+  /// more.
   case forgotten = 4
   /// The request or query exceeds the network's limits.
   case tooLarge = 5
@@ -50,7 +51,15 @@ public enum Outcome: Hashable, Sendable, Canonical {
   /// It wasn't executed, unless the reason is ``Refusal/resultTooLong``.
   case refused(Refusal)
 
-  var isExecuted: Bool {
+  /// An array would be hashed byte by byte.
+  public func hash(into hasher: inout Hasher) {
+    switch self {
+    case .result(let bytes): bytes.withUnsafeBytes { hasher.combine(bytes: $0) }
+    case .refused(let refusal): hasher.combine(refusal)
+    }
+  }
+
+  package var isExecuted: Bool {
     if case .refused(let refusal) = self { refusal == .resultTooLong } else { true }
   }
 
@@ -155,7 +164,8 @@ public struct ReplyBody: Canonical, Hashable {
   public var outcome: Outcome
   /// Why the application declined the request, in printable ASCII. Replicas may differ in it.
   public private(set) var reason = ""
-  /// If the request is refused as stale, the highest number of its client that has run. Otherwise zero.
+  /// If the request is refused as stale, the highest number of its client that has run. Otherwise
+  /// zero.
   public private(set) var lastNumber: UInt64 = 0
 
   private static let reasonLimit = 1_024

@@ -2,7 +2,8 @@ extension Request {
   /// The memory that a request takes: its operations, 64 bytes for each of them, and 256 bytes.
   ///
   /// All limits count this instead of the encoded size, because tiny operations take ten times as
-  /// much in memory once they are decoded. It is part of the protocol, and the same on every platform.
+  /// much in memory once they are decoded. It is part of the protocol, and the same on every
+  /// platform.
   public var footprint: Int { storage.content.footprint }
 
   /// The footprint of a request with these operations.

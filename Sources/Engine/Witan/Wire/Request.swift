@@ -42,7 +42,8 @@ public struct Request: Equatable, Sendable {
     @usableFromInline let operations: Operations
     @usableFromInline var signature = Signature()
     @usableFromInline var digest = Digest.zero
-    /// The digest of everything but the signature. Ed25519 would hash the bytes again, and more slowly.
+    /// The digest of everything but the signature. Ed25519 would hash the bytes again, and more
+    /// slowly.
     var bodyDigest = Digest.zero
     var footprint = 0
 

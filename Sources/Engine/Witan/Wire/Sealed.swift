@@ -71,6 +71,7 @@ extension StatementKind {
     case .chunk: StateChunk.self
     case .answer: AnswerBody.self
     case .evidence: Evidence.self
+    case .feed: Feed.self
     }
   }
 }

@@ -38,6 +38,8 @@ public enum StatementKind: UInt8, CaseIterable, Sendable {
   case proved = 18
   /// Asks the leader for requests that its proposal names by their digests.
   case fetchRequests = 19
+  /// A message between a follower and its source.
+  case feed = 20
 }
 
 /// The signed part of a message: its kind, view and sequence, and a digest of the rest.

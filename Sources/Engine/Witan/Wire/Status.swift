@@ -23,13 +23,18 @@ public struct StatusBody: StatementBody {
   /// The first of the successive seats that receive this status.
   public let firstSeat: UInt32
   public let probe: Probe
-  /// The sender's time of day. Only metrics use it.
+  /// The sender's time of day. Only reports of health use it.
   public let time: Timestamp
+  /// The first of the members that the sender hasn't heard for a while. They, too, are only for
+  /// reports of health.
+  public let unheard: [ReplicaID]
 
   public init(
     isChangingView: Bool, stable: SequenceNumber, held: UInt64, firstSeat: UInt32 = 0,
-    probe: Probe = Probe(), standing: Standing = .voting, time: Timestamp = 0
+    probe: Probe = Probe(), standing: Standing = .voting, time: Timestamp = 0,
+    unheard: [ReplicaID] = []
   ) {
+    self.unheard = unheard
     self.time = time
     self.standing = standing
     self.isChangingView = isChangingView
@@ -41,6 +46,7 @@ public struct StatusBody: StatementBody {
 
   /// The number of seats that receive a status.
   static let seatsAsked = 16
+  static let unheardLimit = 64
 
   /// Whether a member should answer with whole blocks. Only three or four do: otherwise a replica
   /// that was offline would receive each block from every member.
@@ -60,6 +66,7 @@ public struct StatusBody: StatementBody {
     writer.write(probe.isAnswer)
     writer.write(standing.rawValue)
     writer.write(time)
+    writer.write(unheard)
   }
 
   public init(from reader: inout ByteReader) throws(Malformed) {
@@ -73,6 +80,7 @@ public struct StatusBody: StatementBody {
     guard let standing = Standing(rawValue: tag) else { throw .unknownTag(tag, of: "standing") }
     self.standing = standing
     time = try reader.read()
+    unheard = try reader.readArray("unheard members", limit: Self.unheardLimit, minimumSize: 4)
   }
 }
 

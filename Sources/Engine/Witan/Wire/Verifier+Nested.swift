@@ -93,7 +93,8 @@ extension Verifier {
     } catch {
       throw isSenderKnown ? .badCertificate(error) : .unknownEpoch(epoch)
     }
-    // The sender of a long lineage may have had no seat where this part of it ends. The part proves itself.
+    // The sender of a long lineage may have had no seat where this part of it ends. The part proves
+    // itself.
     if manifest.body.certificate == nil, !isSenderKnown, updated.latestEpoch > latestEpoch {
       return (try? updated.seat(of: manifest.signed).1) ?? Seat(0)
     }
@@ -102,6 +103,27 @@ extension Verifier {
       throw .badCertificate(fault)
     }
     return seat
+  }
+
+  /// The replica decides whether the sender may ask, or was asked.
+  func check(_ feed: Sealed<Feed>) throws(Rejection) {
+    guard
+      feed.statement.isSigned(
+        feed.signed.signature, by: feed.body.key, chain: chain, scheme: scheme)
+    else {
+      throw .badSignature
+    }
+    switch feed.body.content {
+    case .subscribe, .fetch, .chunk: break
+    case .decision(let decision): try check(decision)
+    case .progress(let manifest), .offer(let manifest):
+      do throws(CertificateFault) {
+        let updated = try successor(by: manifest.lineage)
+        if let certificate = manifest.certificate, let fault = updated.fault(of: certificate) {
+          throw fault
+        }
+      } catch { throw .badCertificate(error) }
+    }
   }
 
   /// A copy of this verifier after a manifest's epoch changes. They must start at a known epoch,

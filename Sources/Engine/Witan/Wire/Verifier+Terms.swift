@@ -31,9 +31,9 @@ extension Verifier {
       && terms.contains { $0.epoch == viewChange.statement.epoch && !$0.isWhole }
   }
 
-  /// The reason why the checkpoint of a view-change isn't valid, or nil. Replicas must agree on this
-  /// wherever they started, or a leader would name view-changes that its backups refuse. So the
-  /// beginning of a term is known by its digest, and a trusted checkpoint makes no difference.
+  /// The reason why the checkpoint of a view-change isn't valid, or nil. Replicas must agree on
+  /// this wherever they started, or a leader would name view-changes that its backups refuse. So
+  /// the beginning of a term is known by its digest, and a trusted checkpoint makes no difference.
   func fault(ofBase stable: CheckpointCertificate, in term: Term) -> CertificateFault? {
     if stable.endsEpoch {
       let isStart = !term.isWhole || term.start == stable.summary.digest

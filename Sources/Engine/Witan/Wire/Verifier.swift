@@ -157,6 +157,10 @@ public struct Verifier: Sendable {
     if case .manifest(let manifest) = message {
       return Verified(checked: message, seat: try check(manifest), by: Authority())
     }
+    if case .feed(let feed) = message {
+      try check(feed)
+      return Verified(checked: message, seat: nil, by: Authority())
+    }
     if signed.statement.epoch < latestEpoch, message.asksForHelp, let seat = latestSeat(of: signed)
     {
       return Verified(checked: message, seat: seat, by: Authority())
@@ -225,7 +229,7 @@ public struct Verifier: Sendable {
     case .checkpoint(let vote):
       // With a view, a member could vote for two states without a conflict.
       guard vote.statement.view == 0 else { throw .contradictory("the view of a checkpoint") }
-    case .manifest, .request: break  // Checked by their own paths above.
+    case .manifest, .feed, .request: break  // Checked by their own paths above.
     case .prePrepare(let proposal): try check(proposal, seat: seat, members: members)
     case .compactPrePrepare(let proposal): try check(proposal, seat: seat, members: members)
     case .fetchRequests(let query):
@@ -245,9 +249,9 @@ public struct Verifier: Sendable {
   }
 
   /// The whole proposal for a compact one. The signatures of the requests must have been checked.
-  func completing(_ compact: Verified<Message>, with requests: [Request]) throws(Rejection)
-    -> Verified<Message>
-  {
+  func completing(
+    _ compact: Verified<Message>, with requests: [Request]
+  ) throws(Rejection) -> Verified<Message> {
     guard case .compactPrePrepare(let proposal) = compact.value,
       let block = Block(proposal.body.header, requests: requests)
     else { throw .contradictory("the block's requests") }

@@ -7,7 +7,7 @@ public struct ViewChangeBody: StatementBody {
   public let stable: CheckpointCertificate?
   /// All locks of the replica from the checkpoint on, without gaps. Replicas commit in order, so
   /// that these include every block that it committed to, and all earlier ones (see
-  /// `Documentation/Reference/Deviations.md`).
+  /// `Documentation/Reference/Consensus.md`).
   public let locks: [Lock]
 
   public init(stable: CheckpointCertificate?, locks: [Lock]) {

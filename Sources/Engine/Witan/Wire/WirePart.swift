@@ -1,5 +1,5 @@
-/// An encoded value as a tree of its fields. The simulator derives its lies from it, so it needs no list of
-/// messages or fields.
+/// An encoded value as a tree of its fields. The simulator derives its lies from it, so it needs no
+/// list of messages or fields.
 package struct WirePart: Sendable {
   package enum Shape: Sendable {
     /// A little-endian integer, a flag or a tag.
@@ -51,7 +51,8 @@ extension WirePart {
   }
 }
 
-/// While a writer is outlining, it collects parts instead of bytes. These stay out of the usual path.
+/// While a writer is outlining, it collects parts instead of bytes. These stay out of the usual
+/// path.
 extension ByteWriter {
   @usableFromInline @inline(never)
   mutating func outline(_ value: some Canonical) { parts.append(WirePart(value)) }

@@ -38,7 +38,8 @@ extension GossipRouter {
         !topics[index].mesh.contains(slot)
       else { continue }
       let isEarly = topics[index].backoff(of: peers[slot].node).map { now < $0 } ?? false
-      // A neighbour that this node dialled may join a full mesh: an attacker can't choose to be dialled.
+      // A neighbour that this node dialled may join a full mesh: an attacker can't choose to be
+      // dialled.
       let hasRoom = topics[index].mesh.count < parameters.degreeHigh || peers[slot].isOutbound
       if isEarly || !hasRoom {
         answer.prune.append(prune(slot, topic: index, backoff: parameters.pruneBackoff, at: now))

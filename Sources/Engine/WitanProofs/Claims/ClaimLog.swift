@@ -1,6 +1,7 @@
 import Witan
 
-/// The smallest application with proofs. Each command is a claim, and the network records when it first proved it.
+/// The smallest application with proofs. Each command is a claim, and the network records when it
+/// first proved it.
 public struct ClaimLog: ProofPolicy {
   public static let settings = Settings(name: "claims", sharesRequests: false)
   /// The block of each claim, by the claim's digest.

@@ -19,7 +19,8 @@ public struct ProofBlock: Equatable, Sendable {
     }.compactMap { $0 as? Claim }
   }
 
-  /// A block of a ``ClaimLog``, with one request of the author for all claims. `chain` is the digest of the genesis.
+  /// A block of a ``ClaimLog``, with one request of the author for all claims. `chain` is the
+  /// digest of the genesis.
   public init(
     claims: [Claim], author: Signer, height: SequenceNumber = 1, previous: Digest = .zero,
     proposer: ReplicaID = 0, timestamp: Timestamp = 0, chain: Digest = .zero

@@ -27,9 +27,9 @@ struct BitVector: Equatable, Sendable {
   private var signed: Int128 { Int128(truncatingIfNeeded: bits << (128 - width)) >> (128 - width) }
 
   /// The result of a function, with this vector as its first operand.
-  func applying(_ function: Expression, _ others: [BitVector]) throws(EvaluationError)
-    -> Evaluator.Value
-  {
+  func applying(
+    _ function: Expression, _ others: [BitVector]
+  ) throws(EvaluationError) -> Evaluator.Value {
     guard let second = others.first else { return .bits(try transformed(by: function)) }
     if let truth = compared(with: second, by: function.word) { return .bool(truth) }
     var result = self
@@ -73,9 +73,9 @@ struct BitVector: Equatable, Sendable {
     }
   }
 
-  private func combined(with other: BitVector, by function: String) throws(EvaluationError)
-    -> BitVector
-  {
+  private func combined(
+    with other: BitVector, by function: String
+  ) throws(EvaluationError) -> BitVector {
     let shift = Int(min(other.bits, 128))
     let result: UInt128
     switch function {

@@ -26,8 +26,8 @@ public enum EvaluationError: Error, Hashable, Sendable, CustomStringConvertible 
 
 /// Evaluates the text that the solver would read, once all its constants are defined.
 ///
-/// Penalties rest on this type. So it uses no solver, gives the same result on every machine, and throws
-/// wherever it would have to guess.
+/// Penalties rest on this type. So it uses no solver, gives the same result on every machine, and
+/// throws wherever it would have to guess.
 struct Evaluator {
   indirect enum Value: Sendable {
     case bool(Bool)
@@ -93,7 +93,8 @@ struct Evaluator {
     return try BitVector(term).map(Value.bits)
   }
 
-  /// The forms that don't evaluate all their operands. A guard such as `y != 0 && x / y > 1` relies on that.
+  /// The forms that don't evaluate all their operands. A guard such as `y != 0 && x / y > 1` relies
+  /// on that.
   private mutating func valueOfSpecialForm(_ term: Expression) throws(EvaluationError) -> Value? {
     switch term.head {
     case "forall", "exists": throw .unsupported
@@ -113,9 +114,9 @@ struct Evaluator {
 
   // MARK: Functions
 
-  private mutating func apply(_ function: Expression, to values: [Value]) throws(EvaluationError)
-    -> Value
-  {
+  private mutating func apply(
+    _ function: Expression, to values: [Value]
+  ) throws(EvaluationError) -> Value {
     guard let first = values.first else { throw .unsupported }
     if function.head == "as", function[1].word == "const" { return .array([], otherwise: first) }
     switch (function.word, first) {

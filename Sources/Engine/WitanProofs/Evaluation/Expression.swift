@@ -1,5 +1,5 @@
-/// A term or command of the text that `ScriptReader` generates. That text has only words and parentheses, its
-/// sorts are checked, and each bound variable of a command has a name of its own.
+/// A term or command of the text that `ScriptReader` generates. That text has only words and
+/// parentheses, its sorts are checked, and each bound variable of a command has a name of its own.
 enum Expression: Hashable, Sendable {
   case word(String)
   case list([Expression])

@@ -26,8 +26,9 @@ struct Rational: Equatable, Sendable {
   }
 
   /// The result of an arithmetic function, with this number as its first operand.
-  func applying(_ function: String, _ others: [Rational]) throws(EvaluationError) -> Evaluator.Value
-  {
+  func applying(
+    _ function: String, _ others: [Rational]
+  ) throws(EvaluationError) -> Evaluator.Value {
     switch function {
     case "-" where others.isEmpty: return .number(try Rational(-numerator, over: denominator))
     case "abs": return .number(try Rational(abs(numerator), over: denominator))
@@ -46,9 +47,9 @@ struct Rational: Equatable, Sendable {
     }
   }
 
-  private func isChain(_ others: [Rational], by order: (Int128, Int128) -> Bool)
-    throws(EvaluationError) -> Bool
-  {
+  private func isChain(
+    _ others: [Rational], by order: (Int128, Int128) -> Bool
+  ) throws(EvaluationError) -> Bool {
     for (a, b) in zip([self] + others, others) {
       let (left, right) = try a.numerators(with: b)
       if !order(left, right) { return false }
@@ -56,9 +57,9 @@ struct Rational: Equatable, Sendable {
     return true
   }
 
-  private func combined(with other: Rational, by function: String) throws(EvaluationError)
-    -> Rational
-  {
+  private func combined(
+    with other: Rational, by function: String
+  ) throws(EvaluationError) -> Rational {
     let (left, right) = try numerators(with: other)
     let common = try Self.exact(denominator.multipliedReportingOverflow(by: other.denominator))
     switch function {
@@ -90,9 +91,9 @@ struct Rational: Equatable, Sendable {
     return a % b < 0 ? (a / b - b.signum(), a % b + abs(b)) : (a / b, a % b)
   }
 
-  private static func exact(_ result: (partialValue: Int128, overflow: Bool))
-    throws(EvaluationError) -> Int128
-  {
+  private static func exact(
+    _ result: (partialValue: Int128, overflow: Bool)
+  ) throws(EvaluationError) -> Int128 {
     guard !result.overflow else { throw .overflow }
     return result.partialValue
   }

@@ -13,7 +13,8 @@ public struct BlockExaminer: Sendable {
   public private(set) var adjudicator: any Adjudicator
   private let reading: ClaimReader
 
-  /// Creates an examiner. Without an adjudicator it knows no rulings. By default every operation is decoded as a claim.
+  /// Creates an examiner. Without an adjudicator it knows no rulings. By default every operation is
+  /// decoded as a claim.
   public init(
     rules: ProofRules, chain: Digest, scheme: SignatureScheme,
     adjudicator: any Adjudicator = Rulings(),

@@ -3,9 +3,10 @@ import Witan
 /// Evidence that a replica voted for an invalid block: its signed pre-prepare or prepare, and the
 /// invalid part of the block.
 ///
-/// Anyone can verify it without a solver: the block has a wrong signature, conflicting claims, or a claim with a
-/// counterexample. Budgets, and what a solver or its reader has said, prove nothing, because correct members may
-/// differ in them. A correct replica examines a block before it votes, or relies on a quorum that did.
+/// Anyone can verify it without a solver: the block has a wrong signature, conflicting claims, or a
+/// claim with a counterexample. Budgets, and what a solver or its reader has said, prove nothing,
+/// because correct members may differ in them. A correct replica examines a block before it votes,
+/// or relies on a quorum that did.
 public struct FalseVote: Equatable, Sendable, CodableAsBytes {
   /// The replica's signed vote.
   public let vote: SignedStatement

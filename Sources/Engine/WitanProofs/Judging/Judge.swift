@@ -3,16 +3,15 @@ import Witan
 
 /// A source of rulings on claims: in this process, in worker processes, or cached.
 public protocol Adjudicator: Sendable {
-
   func rulings(on claims: [Claim]) -> [Ruling]
 }
 
 /// Judges claims one after another in the calling process.
 ///
-/// Each claim gets a new context with fixed settings and a budget in Z3's own steps, so the order of
-/// claims and the thread don't matter. The number of steps differs between versions and processors.
-/// A claim can crash the solver and with it the process, so judge untrusted claims in separate
-/// processes.
+/// Each claim gets a new context with fixed settings and a budget in Z3's own steps, so the order
+/// of claims and the thread don't matter. The number of steps differs between versions and
+/// processors. A claim can crash the solver and with it the process, so judge untrusted claims in
+/// separate processes.
 public struct Judge: Adjudicator {
   public init() {}
 
@@ -68,10 +67,9 @@ public struct Judge: Adjudicator {
   }
 
   /// Z3 sometimes returns an assignment that breaks an assertion.
-  private func refutation(of script: Script, by solver: borrowing Solver, after resources: UInt64)
-    throws(SolverFault)
-    -> Ruling
-  {
+  private func refutation(
+    of script: Script, by solver: borrowing Solver, after resources: UInt64
+  ) throws(SolverFault) -> Ruling {
     let model = try solver.model()
     let values = model.constants.compactMap { name, value in
       script.spellings[name].map { "\($0) = \(script.spelling(value))" }

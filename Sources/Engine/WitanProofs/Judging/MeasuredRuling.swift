@@ -4,22 +4,22 @@ import Witan
 public struct MeasuredRuling: Hashable, Sendable {
   public let ruling: Ruling
   /// The elapsed time; zero if it wasn't measured.
-  public let wall: Duration
+  public let wallTime: Duration
 
-  public init(_ ruling: Ruling, wall: Duration = .zero) {
+  public init(_ ruling: Ruling, wallTime: Duration = .zero) {
     self.ruling = ruling
-    self.wall = wall
+    self.wallTime = wallTime
   }
 }
 
 extension MeasuredRuling: Canonical {
   public func encode(to writer: inout ByteWriter) {
     writer.write(ruling)
-    writer.write(Micros(wall))
+    writer.write(Micros(wallTime))
   }
 
   public init(from reader: inout ByteReader) throws(Malformed) {
     ruling = try Ruling(from: &reader)
-    wall = try Duration(Micros(from: &reader))
+    wallTime = try Duration(Micros(from: &reader))
   }
 }

@@ -19,7 +19,6 @@ package final class RulingCache: Sendable {
   /// Creates a cache for at most `limit` rulings; the oldest are dropped first.
   package init(limit: Int = 65_536) {
     self.limit = max(1, limit)
-
   }
 
   /// Returns a ruling for each claim; `judge` is called once with all claims that aren't cached.
@@ -59,5 +58,4 @@ package final class RulingCache: Sendable {
       }
     }
   }
-
 }

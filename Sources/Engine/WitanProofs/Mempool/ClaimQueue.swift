@@ -86,7 +86,8 @@ public struct ClaimQueue: Sendable {
       let left = total - draft.requests.count - rest.count
       if left > 0 { rest += others.next(count: left, room: &draft.bytes) }
     }
-    // Requests that spend the same item go into different blocks, where the second one is refused visibly.
+    // Requests that spend the same item go into different blocks, where the second one is refused
+    // visibly.
     func takeClaims(upTo total: Int) {
       while draft.requests.count + rest.count < total, let (digest, entry) = order.popFirst() {
         guard entry.bytes <= draft.bytes, entry.weight.count <= draft.claims,

@@ -17,7 +17,8 @@ package struct ProtocolProof: Hashable, Sendable {
 
   package var isProved: Bool { found == expected }
 
-  /// Proves the quorum rule and the specification, and finds a state for each action in which it can happen.
+  /// Proves the quorum rule and the specification, and finds a state for each action in which it
+  /// can happen.
   package static func all() throws(SolverFault) -> [ProtocolProof] {
     try QuorumProofs.all() + [safety(), possibility(of: Action.allCases)]
   }
@@ -30,7 +31,8 @@ package struct ProtocolProof: Hashable, Sendable {
     var details = [String]()
     var resources = UInt64(0)
     for obligation in obligations.filter(isChanged) + obligations.filter({ !isChanged($0) }) {
-      // A search among quantifiers ends soon or never, and which one depends on the version and the seed.
+      // A search among quantifiers ends soon or never, and which one depends on the version and the
+      // seed.
       var answer = Satisfiability.unknown
       for seed in 0..<UInt32(6) where answer != .unsat && answer != .sat {
         answer = try solve(obligation.script, budget: 1_000_000, seed: seed, &resources).answer
@@ -75,9 +77,7 @@ package struct ProtocolProof: Hashable, Sendable {
 
   private static func solve(
     _ script: String, budget: UInt32, seed: UInt32 = 0, _ resources: inout UInt64
-  )
-    throws(SolverFault) -> (answer: Satisfiability, solution: [(name: String, value: String)])
-  {
+  ) throws(SolverFault) -> (answer: Satisfiability, solution: [(name: String, value: String)]) {
     let solver = try Solver(in: SolverContext(), budget: budget)
     if seed > 0 { solver.use(seed: seed) }
     try solver.add(text: script)

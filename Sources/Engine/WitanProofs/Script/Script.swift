@@ -1,8 +1,9 @@
 /// An accepted script: declarations, definitions and assertions, but no commands that control the
 /// solver.
 ///
-/// All text for the solver passes through this type. The solver reads a new text, with generated names,
-/// checked sorts and explicit conversions, so that its own names, conversions and extensions never matter.
+/// All text for the solver passes through this type. The solver reads a new text, with generated
+/// names, checked sorts and explicit conversions, so that its own names, conversions and extensions
+/// never matter.
 public struct Script: Sendable {
   /// The script's own `:status`.
   public enum Status: String, Hashable, Sendable {
@@ -81,8 +82,8 @@ public struct Script: Sendable {
     self = try reader.claim()
   }
 
-  /// Parses a script during execution. Releases may differ in the options that they accept, and that must
-  /// change only their votes, not their states.
+  /// Parses a script during execution. Releases may differ in the options that they accept, and
+  /// that must change only their votes, not their states.
   init(ignoringOptionsOf bytes: [UInt8]) throws(ScriptRefusal) {
     var reader = try ScriptReader(bytes)
     reader.checksOptions = false

@@ -3,7 +3,8 @@ package enum ScriptBounds {
   /// The size in bytes.
   package static let bytes = 1 << 18
   package static let tokens = 1 << 16
-  /// The size of a file with many claims, and of those claims together. Each repeats the declarations before it.
+  /// The size of a file with many claims, and of those claims together. Each repeats the
+  /// declarations before it.
   package static let fileBytes = 1 << 26
   package static let claimBytesOfFile = 1 << 29
   /// The nesting depth of parentheses.

@@ -53,9 +53,9 @@ extension ScriptReader {
     refusal(.arguments(shown(head.token)), at: head.token)
   }
 
-  private mutating func resolve(_ head: Identifier, _ terms: [Parsed]) throws(ScriptRefusal)
-    -> Resolved
-  {
+  private mutating func resolve(
+    _ head: Identifier, _ terms: [Parsed]
+  ) throws(ScriptRefusal) -> Resolved {
     guard head.indices.isEmpty else { return try indexed(head, terms) }
     if !head.isTester, let function = function(head.token) {
       return try apply(function, head, terms)
@@ -77,9 +77,9 @@ extension ScriptReader {
   }
 
   /// Z3's own conversion of bit vectors to integers is unsound.
-  private mutating func sumOfBits(_ head: Identifier, _ terms: [Parsed]) throws(ScriptRefusal)
-    -> Resolved
-  {
+  private mutating func sumOfBits(
+    _ head: Identifier, _ terms: [Parsed]
+  ) throws(ScriptRefusal) -> Resolved {
     guard terms.count == 1, case let sort = terms[0].sort, (1...128).contains(sort.width) else {
       throw misfit(head)
     }
@@ -92,9 +92,9 @@ extension ScriptReader {
     return ("let ((\(word)", .int)
   }
 
-  private mutating func apply(_ function: Script.Function, _ head: Identifier, _ terms: [Parsed])
-    throws(ScriptRefusal) -> Resolved
-  {
+  private mutating func apply(
+    _ function: Script.Function, _ head: Identifier, _ terms: [Parsed]
+  ) throws(ScriptRefusal) -> Resolved {
     guard terms.count == function.parameters.count else { throw misfit(head) }
     try grow(by: function.size)
     guard function.isOfDatatype else {
@@ -113,17 +113,17 @@ extension ScriptReader {
     return (isQualified ? "(as \(function.name) \(result.text))" : function.name, result)
   }
 
-  private mutating func predefined(_ word: String, _ head: Identifier, _ terms: [Parsed])
-    throws(ScriptRefusal) -> ScriptSort
-  {
+  private mutating func predefined(
+    _ word: String, _ head: Identifier, _ terms: [Parsed]
+  ) throws(ScriptRefusal) -> ScriptSort {
     let first = terms.first?.sort ?? .bool
     let some = 1...Int.max
     let several = 2...Int.max
     let number: ScriptSort = terms.contains { $0.sort == .real } ? .real : .int
     /// Converts all terms to a sort, and returns the result's.
-    func all(_ count: ClosedRange<Int>, _ sort: ScriptSort?, _ result: ScriptSort? = nil)
-      throws(ScriptRefusal) -> ScriptSort
-    {
+    func all(
+      _ count: ClosedRange<Int>, _ sort: ScriptSort?, _ result: ScriptSort? = nil
+    ) throws(ScriptRefusal) -> ScriptSort {
       guard count.contains(terms.count), let sort else { throw misfit(head) }
       for term in terms { try convert(term, to: sort) }
       return result ?? sort
@@ -165,9 +165,9 @@ extension ScriptReader {
     }
   }
 
-  private mutating func indexed(_ head: Identifier, _ terms: [Parsed]) throws(ScriptRefusal)
-    -> Resolved
-  {
+  private mutating func indexed(
+    _ head: Identifier, _ terms: [Parsed]
+  ) throws(ScriptRefusal) -> Resolved {
     let word = word(head.token)
     let indices = head.indices
     let text = "(_ \(word) \(indices.map(String.init).joined(separator: " ")))"

@@ -46,9 +46,9 @@ extension ScriptReader {
     return ScriptSort(width: width)
   }
 
-  mutating func instance(of sort: ScriptSort, _ values: [String: ScriptSort]) throws(ScriptRefusal)
-    -> ScriptSort
-  {
+  mutating func instance(
+    of sort: ScriptSort, _ values: [String: ScriptSort]
+  ) throws(ScriptRefusal) -> ScriptSort {
     guard let result = values.isEmpty ? sort : sort.substituting(values) else {
       throw refusal(.tooMany(.sortBytes, limit: ScriptBounds.sortBytes))
     }

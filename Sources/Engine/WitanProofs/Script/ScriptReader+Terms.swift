@@ -89,9 +89,9 @@ extension ScriptReader {
     return Script.Function(name: "v\(localCount)", result: sort)
   }
 
-  mutating func term(binding names: [ScriptToken], to variables: [Script.Function])
-    throws(ScriptRefusal) -> Parsed
-  {
+  mutating func term(
+    binding names: [ScriptToken], to variables: [Script.Function]
+  ) throws(ScriptRefusal) -> Parsed {
     var seen: Set<Script.Name> = []
     for (token, variable) in zip(names, variables) {
       guard seen.insert(name(token)).inserted else {

@@ -100,9 +100,9 @@ extension ScriptReader {
     try list { (reader) throws(ScriptRefusal) in try reader.group(content) }
   }
 
-  mutating func symbol(_ due: ScriptRefusal.Expectation = .name) throws(ScriptRefusal)
-    -> ScriptToken
-  {
+  mutating func symbol(
+    _ due: ScriptRefusal.Expectation = .name
+  ) throws(ScriptRefusal) -> ScriptToken {
     guard let token = take(.symbol) ?? take(.quotedSymbol) else { throw expected(due) }
     return token
   }
@@ -129,7 +129,8 @@ extension ScriptReader {
     return value
   }
 
-  /// Adds to the script's size after expanding definitions, which also bounds the work of reading it.
+  /// Adds to the script's size after expanding definitions, which also bounds the work of reading
+  /// it.
   mutating func grow(by size: Int) throws(ScriptRefusal) {
     expansion += size
     guard expansion <= ScriptBounds.expansion else {

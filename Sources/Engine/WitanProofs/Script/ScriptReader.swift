@@ -1,5 +1,5 @@
-/// A parser for a subset of SMT-LIB 2.6. It resolves all names, checks all sorts, and writes the text for the
-/// solver. The lexer has bounded the depth of its recursion.
+/// A parser for a subset of SMT-LIB 2.6. It resolves all names, checks all sorts, and writes the
+/// text for the solver. The lexer has bounded the depth of its recursion.
 struct ScriptReader {
   typealias Variable = (token: ScriptToken, sort: ScriptSort)
 
@@ -60,8 +60,8 @@ struct ScriptReader {
     return script
   }
 
-  /// Reads definitions for the functions that a script declares, and returns the script with these in their
-  /// place. They can use its sorts and each other.
+  /// Reads definitions for the functions that a script declares, and returns the script with these
+  /// in their place. They can use its sorts and each other.
   mutating func witness(of claim: Script) throws(ScriptRefusal) -> Script {
     script = claim
     isWitness = true
@@ -176,9 +176,9 @@ struct ScriptReader {
   }
 
   /// Gives a function its generated name. Overloading isn't accepted.
-  mutating func add(_ token: ScriptToken, _ make: (String) -> Script.Function) throws(ScriptRefusal)
-    -> Script.Function
-  {
+  mutating func add(
+    _ token: ScriptToken, _ make: (String) -> Script.Function
+  ) throws(ScriptRefusal) -> Script.Function {
     let function = make("f\(script.functions.count)")
     guard script.functions.updateValue(function, forKey: name(token)) == nil else {
       throw refusal(.declaredTwice(shown(token)), at: token)
@@ -198,9 +198,9 @@ struct ScriptReader {
     return function.name
   }
 
-  private mutating func body(over variables: [Variable], of sort: ScriptSort) throws(ScriptRefusal)
-    -> (variables: [Script.Function], text: String, size: Int)
-  {
+  private mutating func body(
+    over variables: [Variable], of sort: ScriptSort
+  ) throws(ScriptRefusal) -> (variables: [Script.Function], text: String, size: Int) {
     output = []
     localCount = 0
     let before = expansion
@@ -220,7 +220,8 @@ struct ScriptReader {
       "(define-fun \(function.name) (\(body.variables.text)) \(result.text) \(body.text))")
   }
 
-  /// Declares the functions. Z3's own recursive functions ignore the budget, so they get equations instead.
+  /// Declares the functions. Z3's own recursive functions ignore the budget, so they get equations
+  /// instead.
   private mutating func defineRecursively(_ signatures: [Signature]) throws(ScriptRefusal) {
     var names: [String] = []
     for (token, variables, result) in signatures {

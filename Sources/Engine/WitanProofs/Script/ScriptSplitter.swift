@@ -1,5 +1,6 @@
-/// Makes one script of each question in a file: the commands that `pop` and `reset` have left until its
-/// `check-sat`. It knows every command, because an unknown one could be a question, or change a later one.
+/// Makes one script of each question in a file: the commands that `pop` and `reset` have left until
+/// its `check-sat`. It knows every command, because an unknown one could be a question, or change a
+/// later one.
 struct ScriptSplitter {
   private struct Command {
     let word: ScriptToken

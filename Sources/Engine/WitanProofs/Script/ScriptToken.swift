@@ -21,8 +21,9 @@ struct ScriptLexer {
 
   init(_ bytes: [UInt8]) { self.bytes = bytes }
 
-  static func tokens(of bytes: [UInt8], isFile: Bool = false) throws(ScriptRefusal) -> [ScriptToken]
-  {
+  static func tokens(
+    of bytes: [UInt8], isFile: Bool = false
+  ) throws(ScriptRefusal) -> [ScriptToken] {
     guard isFile || bytes.count <= ScriptBounds.bytes else {
       throw ScriptRefusal(.tooLong(bytes.count), at: 0, in: [])
     }
@@ -197,7 +198,8 @@ struct ScriptLexer {
 
   private func checkPrintable() throws(ScriptRefusal) {
     let byte = bytes[offset]
-    // A lone carriage return hides text in a terminal, and solvers differ in whether it ends a comment.
+    // A lone carriage return hides text in a terminal, and solvers differ in whether it ends a
+    // comment.
     let isLoneReturn =
       byte == UInt8(ascii: "\r") && bytes[(offset + 1)...].first != UInt8(ascii: "\n")
     guard !isLoneReturn, byte.isBlank || byte >= 0x20 && byte != 0x7F else {

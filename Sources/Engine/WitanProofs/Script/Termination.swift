@@ -1,8 +1,9 @@
 /// Shows that a group of recursive functions terminates.
 ///
-/// SMT-LIB defines recursion by equations, and that of an endless function such as `f(n) = 1 + f(n)` proves
-/// anything. A group terminates if some argument gets smaller in each call, in lexicographic order: a value of
-/// a datatype becomes one of its parts, or an integer moves towards a bound.
+/// SMT-LIB defines recursion by equations, and that of an endless function such as
+/// `f(n) = 1 + f(n)` proves anything. A group terminates if some argument gets smaller in each
+/// call, in lexicographic order: a value of a datatype becomes one of its parts, or an integer
+/// moves towards a bound.
 struct Termination {
   /// A condition with its truth on the way to a call.
   private typealias Fact = (condition: Expression, isTrue: Bool)
@@ -17,10 +18,11 @@ struct Termination {
 
     func resolving(_ term: Expression) -> Expression { bindings[term.word] ?? term }
 
-    /// Whether two terms select the same part of one variable. Other terms may be huge, and aren't compared.
-    func areSame(_ first: Expression, _ second: Expression, depth: Int = Termination.depthLimit)
-      -> Bool
-    {
+    /// Whether two terms select the same part of one variable. Other terms may be huge, and aren't
+    /// compared.
+    func areSame(
+      _ first: Expression, _ second: Expression, depth: Int = Termination.depthLimit
+    ) -> Bool {
       let a = resolving(first)
       let b = resolving(second)
       guard a.items.count == 2, b.items.count == 2 else {
@@ -136,9 +138,9 @@ struct Termination {
   }
 
   /// Whether a fact compares the parameter with a number, or with a parameter that no call changes.
-  private func bounds(_ parameter: Expression, fromBelow: Bool, by fact: Fact, in call: Call)
-    -> Bool
-  {
+  private func bounds(
+    _ parameter: Expression, fromBelow: Bool, by fact: Fact, in call: Call
+  ) -> Bool {
     let condition = fact.condition
     guard ["<", "<=", ">", ">="].contains(condition.head), condition.items.count == 3 else {
       return false
@@ -151,7 +153,8 @@ struct Termination {
     return calls.allSatisfy { $0.keeps(index) }
   }
 
-  /// Whether the term selects a field that its operand is known to have. Other selections have any value.
+  /// Whether the term selects a field that its operand is known to have. Other selections have any
+  /// value.
   private func isField(_ term: Expression, in call: Call) -> Bool {
     guard let (constructor, sort) = script.selectors[term.head] else { return false }
     var excluded: Set<String> = []

@@ -14,8 +14,8 @@ enum Vocabulary {
     define-fun-rec define-funs-rec define-sort
     """)
 
-  /// The options that change a solver's output, limits or search, but not the meaning of a formula. The judge has
-  /// its own settings, and drops these. Any other option is refused.
+  /// The options that change a solver's output, limits or search, but not the meaning of a formula.
+  /// The judge has its own settings, and drops these. Any other option is refused.
   static let harmlessOptions = words(
     """
     global_declarations global_decls incremental interactive_mode print_success produce_assertions
@@ -53,7 +53,8 @@ enum Vocabulary {
   static let associativeOfBits = words("bvand bvor bvxor bvadd bvmul")
   static let comparisonsOfBits = words("bvult bvule bvugt bvuge bvslt bvsle bvsgt bvsge")
 
-  /// The beginnings of the names of theories in which Z3 4.8.12 proves false claims, with an alternative.
+  /// The beginnings of the names of theories in which Z3 4.8.12 proves false claims, with an
+  /// alternative.
   private static let remedies: [(remedy: String, prefixes: [String])] = [
     ("use Real, or integers in a smaller unit", ["Float", "RoundingMode", "fp.", "to_fp"]),
     ("use numbers or a datatype", ["String", "Seq", "RegLan", "str.", "seq.", "re.", "\""]),

@@ -6,8 +6,8 @@ extension Term {
 
   /// Reads a condition about integers, like `amount <= 50 && spent + amount <= 200`.
   ///
-  /// It has up to 500 bytes and 64 operands: numbers, the `variables`, parentheses, and Swift's operators
-  /// `* + - < <= == != >= > ! && ||`.
+  /// It has up to 500 bytes and 64 operands: numbers, the `variables`, parentheses, and Swift's
+  /// operators `* + - < <= == != >= > ! && ||`.
   public init(condition: String, over variables: [String]) throws(InvalidCondition) {
     guard condition.utf8.count <= 500 else {
       throw InvalidCondition(description: "the condition exceeds 500 bytes")
@@ -20,8 +20,9 @@ extension Term {
 
   /// Whether a condition is true for these values of its variables. A Boolean variable is 0 or 1.
   ///
-  /// It evaluates the text that Z3 reads, so it agrees with everything that Z3 has proved about the term. It
-  /// throws if it can't tell: for example after a division by zero, or if a number exceeds 128 bits.
+  /// It evaluates the text that Z3 reads, so it agrees with everything that Z3 has proved about the
+  /// term. It throws if it can't tell: for example after a division by zero, or if a number exceeds
+  /// 128 bits.
   public func holds(_ values: [String: some BinaryInteger]) throws(EvaluationError) -> Bool {
     var text = ""
     for symbol in symbols {
@@ -78,8 +79,8 @@ private struct ConditionReader {
   }
 
   private mutating func operand() throws(Term.InvalidCondition) -> Term {
-    depth = depth + 1
-    operands = operands + 1
+    depth += 1
+    operands += 1
     defer { depth -= 1 }
     guard depth <= 16, operands <= 64 else { throw expected("less nesting or fewer operands") }
     if take("!") { return !(try require(.bool, of: try operand())) }

@@ -1,7 +1,8 @@
 import CWitanZ3
 import Witan
 
-/// Refuses a Z3 library that is too old, doesn't work, or has known unsound results despite the judge's settings.
+/// Refuses a Z3 library that is too old, doesn't work, or has known unsound results despite the
+/// judge's settings.
 ///
 /// Members may use any library that passes, because nothing depends on equal counts of steps.
 public enum SolverSelfTest {

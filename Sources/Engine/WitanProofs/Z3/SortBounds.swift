@@ -83,5 +83,4 @@ struct SortBounds {
     default: return false
     }
   }
-
 }

@@ -44,14 +44,20 @@ async function withToken(request) {
 }
 
 /** Sends [method, parameters] pairs as one batch, and returns their results. */
-export function calls(...list) {
+export const calls = (...list) => withToken(() => batch(list))
+
+/** The same without asking for the token: the results are null if it is needed. */
+export const callsIfAllowed = (...list) => batch(list).catch(error => {
+  if (error.code != unauthorised) throw error
+  return null
+})
+
+async function batch(list) {
   const body = JSON.stringify(list.map(([method, params = []], id) => ({ jsonrpc: '2.0', id, method, params })))
-  return withToken(async () => {
-    const answers = [await (await send('.', { method: 'POST', body })).json()].flat()
-    const failure = answers.find(answer => answer.error)?.error
-    if (failure) throw Object.assign(new Error(failure.data), { code: failure.code })
-    return answers.map(answer => answer.result)
-  })
+  const answers = [await (await send('.', { method: 'POST', body })).json()].flat()
+  const failure = answers.find(answer => answer.error)?.error
+  if (failure) throw Object.assign(new Error(failure.data), { code: failure.code })
+  return answers.map(answer => answer.result)
 }
 
 export const call = async (method, parameters) => (await calls([method, parameters]))[0]

@@ -1,6 +1,6 @@
 // Watch: the state of a live node, refreshed every second. Its answers are untrusted data.
 import { capital, duration, fill, h, number, pause, percent } from './dom.js'
-import { call, calls, isUnknownMethod } from './rpc.js'
+import { call, calls, callsIfAllowed, isUnknownMethod } from './rpc.js'
 import { parseRows } from './timeline-model.js'
 import { timeline } from './timeline.js'
 import { digest, empty, lineChart, problems, state, table, tiles } from './widgets.js'
@@ -31,14 +31,14 @@ function charts(samples) {
     chart('Mempool', line('waiting requests', sample => sample.waiting))]
 }
 
-function figures(status, samples, peers) {
+function figures(status, samples, health) {
   const recent = samples.slice(-5)
   return tiles([
     ['leader', name(status.leader)], ['view', number(status.view)], ['last block', number(status.executed)],
     ['requests per second', number(recent.reduce((sum, sample) => sum + sample.requests, 0) / (recent.length || 1))],
     ['median commit latency', duration(samples.findLast(sample => sample.latencyMillis)?.latencyMillis.p50)],
     ['waiting requests', number(status.waitingRequests)],
-    ['peers connected', `${peers.filter(peer => peer.connected).length} of ${peers.length}`],
+    status.follows ? ['source', name(status.source)] : ['peers connected', `${status.connected.length} of ${health.members.length - 1}`],
   ].map(([meaning, value]) => ({ meaning, value })))
 }
 
@@ -47,8 +47,8 @@ function liveTimeline() {
   const [element, standings] = [timeline(), new Map()]
   let [rows, changes] = [[], []]
   element.end = 0
-  element.add = ({ rows: text, end }, members, { leader, replica }) => {
-    if (element.end && end - element.end > 3.5e6) {
+  element.add = ({ rows: text, end }, members, { leader, replica }, wasSilent) => {
+    if (element.end && wasSilent) {
       changes.push({ time: element.end, actor: replica, kind: 'MACHINE_DIED', words: 'not seen' }, { time: end, actor: replica, kind: 'MACHINE_STARTED', words: 'is seen again' })
       standings.delete(replica)
     }
@@ -71,9 +71,10 @@ const isSound = member => member.standing == 'voting' && !member.convicted
 const standing = member => [member.convicted && 'convicted', (member.standing != 'voting' || !member.convicted) && member.standing].filter(Boolean).join(' and ')
 
 /** The worst news about a network: its tone, its headline, and the members at fault. */
-function news(health, alerts) {
+function news(status, health, alerts) {
   const firing = name => alerts.some(alert => alert.name == name && alert.firing)
   const members = health.members.filter(member => !isSound(member)).map(member => `${name(member.replica)} is ${standing(member)}`).join('; ')
+  if (status.follows) return [firing('no_feed') ? 'bad' : 'good', capital(health.headline), "A follower doesn't see the members. Watch one of them for the network's health."]
   if (firing('split_state')) return ['bad', "Stopped: the members' states are split", members]
   if (health.tolerated == null) return ['bad', 'Stopped: no quorum', members]
   const tone = !health.tolerated || firing('no_progress') ? 'bad' : members || alerts.some(alert => alert.firing) ? 'doubtful' : 'good'
@@ -108,10 +109,15 @@ export default async function (root) {
   const mempool = table('Oldest waiting requests', ['digest', 'client', 'operations', 'bytes'], [], { ...plain, none: 'The mempool is empty.' })
   evidence.classList.add('prose')
   const [headline, lanes] = [h('div', { role: 'status' }), liveTimeline()]
-  const content = h('div.stack', {}, warnings, lanes, summary, plots,
+  const unlock = h('p.notice', { hidden: true }, "Blocks, requests and the timeline need the node's token. ",
+    h('button', { onclick: () => call('node_getValidators').catch(error => fill(unlock, capital(error.message))) }, 'Enter the token'))
+  const content = h('div.stack', {}, warnings, unlock, lanes, summary, plots,
     h('div.halves', {}, h('div.stack', {}, members, rewards, evidence, mempool), h('div.stack', {}, rules, blocks)))
   fill(root, h('div.page.stack', {}, head, headline, problem, content))
   let answered = Date.now()
+  // The watchdog's ticks during which a call was open. A slow or hidden page has fewer ticks, and so can't blame the node.
+  let isWaiting = false, silentTicks = 0
+  const isSilent = () => silentTicks > 6
 
   function announce(tone, title, detail) {
     headline.className = `headline ${tone}`
@@ -122,37 +128,45 @@ export default async function (root) {
   // A timer of its own: the call to a node that hangs never returns.
   const watchdog = setInterval(() => {
     if (!root.isConnected) clearInterval(watchdog)
-    if (Date.now() - answered > 3500) announce('bad', "Unknown: this node doesn't answer", `The data below is from ${new Date(answered).toLocaleTimeString('en-GB')}. Watch another member.`)
+    if (isWaiting && !document.hidden) silentTicks++
+    if (isSilent()) announce('bad', "Unknown: this node doesn't answer", `The data below is from ${new Date(answered).toLocaleTimeString('en-GB')}. Watch another member.`)
   }, 500)
 
   async function refresh(turn) {
-    const [status, peers, validators, { samples }, alerts, headers, waiting, health, events] = await calls(
-      ['node_getStatus'], ['node_getPeers'], ['node_getValidators'], ['node_getMetrics', [seconds + 1]], ['node_getAlerts'],
-      ['node_getBlocks', [6]], ['node_getMempool', [6]], ['node_getHealth'], ['node_getTimeline', [lanes.end]])
+    isWaiting = true
+    const [status, { samples }, alerts, health] = await calls(['node_getStatus'], ['node_getMetrics', [seconds + 1]], ['node_getAlerts'], ['node_getHealth'])
     if (!health.responsive) return
+    const details = await callsIfAllowed(['node_getValidators'], ['node_getBlocks', [6]], ['node_getMempool', [6]], ['node_getTimeline', [lanes.end]],
+      ...turn % 2 ? [] : [['node_getEvidence'], ...status.application == 'ledger' ? [['ledger_getRewards']] : []])
+    const wasSilent = isSilent()
+    isWaiting = false
+    silentTicks = 0
     answered = Date.now()
-    announce(...news(health, alerts))
-    lanes.add(events, health.members, status)
+    announce(...news(status, health, alerts))
     // The headline has the others.
     const firing = alerts.filter(alert => alert.firing && !['no_tolerance', 'no_quorum'].includes(alert.name))
     fill(head, h('h1', {}, `${status.network}: ${name(status.replica)}`),
       h('span.grow'), h('span.soft', {}, `${status.application} · epoch ${status.epoch}`))
     const texts = firing.map(alert => `${capital(alert.name.replaceAll('_', ' '))}: ${alert.problem}`)
     if (warnings.textContent != texts.join('')) fill(warnings, texts.map(text => h('p.notice.bad', {}, text)))
-    fill(summary, figures(status, samples, peers))
+    fill(summary, figures(status, samples, health))
     fill(plots, charts(samples))
-    const power = validators.reduce((sum, validator) => sum + validator.power, 0)
-    members.update(validators.map(({ replica, name, address, power: own }) => [
-      `${name}${replica == status.leader ? ' (leader)' : ''}`,
-      health.members.filter(member => member.replica == replica).map(member => state(standing(member), isSound(member) ? 'good' : 'bad'))[0],
-      share(own / power), digest(address)]))
     rules.update(alerts.map(alert => [
       { text: alert.name, element: h('span', { title: alert.rule }, capital(alert.name.replaceAll('_', ' '))) },
       alert.firing ? state('firing', 'bad') : state('ok', 'good')]))
+    unlock.hidden = Boolean(details)
+    for (const part of [lanes, members, rewards, evidence, mempool, blocks]) part.hidden = !details
+    if (!details) return
+    const [validators, headers, waiting, events, proofs, ledger] = details
+    lanes.add(events, status.follows ? [{ replica: status.replica, standing: 'voting' }] : health.members, status, wasSilent)
+    const power = validators.reduce((sum, validator) => sum + validator.power, 0)
+    members.update(validators.map(({ replica, name, address, power: own }) => [
+      `${name}${replica == status.leader ? ' (leader)' : ''}`,
+      health.members.filter(member => member.replica == replica).map(member => state(standing(member), isSound(member) ? 'good' : 'bad'))[0] ?? '–',
+      share(own / power), digest(address)]))
     blocks.update(headers.map(block => [block.height, name(block.proposer), block.transactions, block.signers.map(name).join(' '), digest(block.digest)]))
     mempool.update(waiting.transactions.map(request => [digest(request.digest), digest(request.client), request.operations, request.bytes]))
-    if (turn % 2) return
-    const [proofs, ledger] = await calls(['node_getEvidence'], ...status.application == 'ledger' ? [['ledger_getRewards']] : [])
+    if (!proofs) return
     evidence.update(proofs.map(proof => [name(proof.replica), proof.fault, digest(proof.proof)]))
     rewards.update(ledger?.validators.map(validator =>
       [name(validator.replica), tokens(validator.stake), tokens(validator.earned), tokens(validator.slashed), share(validator.accuracy)]) ?? [])

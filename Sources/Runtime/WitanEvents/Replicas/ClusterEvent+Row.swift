@@ -1,7 +1,7 @@
 import Witan
 
 /// The only place that knows which column holds which part of a ``ClusterEvent``.
-/// `Documentation/Reference/Replicas.md` has the same as tables.
+/// `Documentation/Studies/Experiments.md` has a table of the main kinds.
 extension Event {
   public init(_ content: ClusterEvent, at time: Micros, by actor: NodeID) {
     self = content.row

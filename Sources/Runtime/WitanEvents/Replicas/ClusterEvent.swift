@@ -1,7 +1,7 @@
 import Witan
 
-/// What happened at a node of a cluster. Recorders write these, and the monitor, the trace and the timeline
-/// read them. An ``Event`` adds the time and the node, and stores them without loss.
+/// What happened at a node of a cluster. Recorders write these, and the monitor, the trace and the
+/// timeline read them. An ``Event`` adds the time and the node, and stores them without loss.
 ///
 /// Blocks, state roots and claims appear as the first eight bytes of their digests.
 public enum ClusterEvent: Hashable, Sendable {

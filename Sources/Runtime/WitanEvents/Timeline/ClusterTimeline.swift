@@ -27,7 +27,8 @@ package struct ClusterTimeline: EventView {
 
   package private(set) var verdict = RecordedJudgement()
   package private(set) var messages = MessageTracker()
-  /// Faults and views, blocks and requests, and messages. The frequent kinds don't displace the rare ones.
+  /// Faults and views, blocks and requests, and messages. The frequent kinds don't displace the
+  /// rare ones.
   private var excerpts = [Excerpt(), Excerpt(), Excerpt()]
   /// The texts of planned faults, by their rows.
   private var texts: [Int: [UInt8]] = [:]
@@ -45,7 +46,7 @@ package struct ClusterTimeline: EventView {
     if case .textPiece(let piece) = content {
       return texts[count]?.append(contentsOf: piece) ?? ()
     }
-    count = count + 1
+    count += 1
     end = event.time
     var row = Row(number: count, event: event)
     if let sent = messages.add(event) {
@@ -71,7 +72,8 @@ package struct ClusterTimeline: EventView {
     .mempoolChanged: 2,
   ]
 
-  /// A line for each row: time, kind, actor, subject, block, view or count, value, sending time, words.
+  /// A line for each row: time, kind, actor, subject, block, view or count, value, sending time,
+  /// words.
   package var rows: String {
     excerpts.flatMap { $0.first + $0.last }.sorted { $0.number < $1.number }.map { row in
       let event = row.event

@@ -1,6 +1,7 @@
 import Witan
 
-/// Relates each arrival or loss of a message to its sending. A message to all is a copy for each receiver.
+/// Relates each arrival or loss of a message to its sending. A message to all is a copy for each
+/// receiver.
 package struct MessageTracker: Sendable {
   package struct Counts: Equatable, Sendable {
     package var sent = 0, received = 0, lost = 0
@@ -56,9 +57,7 @@ package struct MessageTracker: Sendable {
 
   private mutating func settle(
     _ message: MessageSummary, _ event: Event, from sender: NodeID, isForwarded: Bool = false
-  )
-    -> Event?
-  {
+  ) -> Event? {
     let key = Key(sender: sender, message: message)
     let receiver = name(of: event.actor)
     guard sender != receiver, var sendings = open.removeValue(forKey: key) else { return nil }
@@ -79,5 +78,4 @@ package struct MessageTracker: Sendable {
   }
 
   private func name(of node: NodeID) -> NodeID { roster.name(of: node).map { NodeID($0) } ?? node }
-
 }

@@ -59,9 +59,9 @@ package struct RecordedJudgement: EventView {
     }
   }
 
-  package static func headline(_ violation: String, isSafety: Bool, exceedsFaultBound: Bool)
-    -> String
-  {
+  package static func headline(
+    _ violation: String, isSafety: Bool, exceedsFaultBound: Bool
+  ) -> String {
     let reason =
       exceedsFaultBound
       ? " beyond the fault bound (a third or more of the voting power is Byzantine)" : ""

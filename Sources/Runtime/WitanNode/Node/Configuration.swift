@@ -10,6 +10,8 @@ public struct NodeConfiguration: Sendable {
   public var identity: ReplicaID?
   /// Some other nodes by the IDs of their replicas. The rest is found through them.
   public var peers: [ReplicaID: Address]
+  /// The members or followers that feed this node while it isn't a member. They take turns.
+  public var sources: [ReplicaID: Address] = [:]
   public var address: Address
   /// The address at which others reach this node. By default ``address``, or, if that is a wildcard
   /// like 0.0.0.0, the node's own entry in ``peers``. Without any, only this node can dial.
@@ -29,14 +31,18 @@ public struct NodeConfiguration: Sendable {
   public var clientLimit = 1_024
   /// Receives messages for the operator.
   public var log: LogFunction = { _, _ in }
-  /// The absolute path of the Z3 library that judges claims. By default it is the one that this program has loaded.
+  /// The absolute path of the Z3 library that judges claims. By default it is the one that this
+  /// program has loaded.
   public var solverLibrary: String?
   /// Sends requests with the node's own key.
   public var agent: (any NodeAgent)?
-  /// Further questions that clients may ask this node with `ApplicationClient.askNodes`, by method. Each handler
-  /// gets up to 400 bytes from any stranger, runs on the replica's thread, and returns nil if it has
-  /// no answer yet.
+  /// Further questions that clients may ask this node with `ApplicationClient.askNodes`, by method.
+  /// Each handler gets up to 400 bytes from any stranger, runs on the replica's thread, and returns
+  /// nil if it has no answer yet.
   public var questions: [String: @Sendable ([UInt8]) -> [UInt8]?] = [:]
+  /// Creates the application of the network that this one continues, if the genesis is one of its
+  /// inputs.
+  package var formerApplication: (@Sendable (Genesis) throws -> Deployment)?
   package var observer: (any NodeObserver)?
 
   /// The node stores its data in `folder`, which no other node may use. Create it once for each key
@@ -57,22 +63,28 @@ extension NodeConfiguration {
   /// The replica's ID. Throws if the genesis has no member with its key.
   public var id: ReplicaID {
     get throws(Diagnostic) {
-      let member = genesis.members.members.first { $0.key == key.publicKey }
+      let member = (genesis.members.members + genesis.followers).first { $0.key == key.publicKey }
       guard let id = identity ?? member?.id else {
         throw Diagnostic(
           "the genesis has no member with the key \(key.publicKey)",
-          remedy: "use a member's key, or give the ID of a replica that joins later")
+          remedy:
+            "use a member's key, or give the ID of a follower or of a replica that joins later")
+      }
+      guard sources[id] == nil else {
+        throw Diagnostic("\(id) can't follow itself", remedy: "give other nodes as its sources")
       }
       return id
     }
   }
+
+  package var knownNodes: [ReplicaID: Address] { peers.merging(sources) { peer, _ in peer } }
 
   /// The network that the node uses.
   package func makeTransport() throws(Diagnostic) -> any Transport {
     if let transport { return transport }
     return try TCPTransport(
       genesis: genesis, identity: id, key: key, listening: address, advertising: advertisedAddress,
-      peers: peers,
+      peers: knownNodes, sources: sources, addressFolder: (storage as? DataFolder)?.path,
       clientLimit: clientLimit)
   }
 }

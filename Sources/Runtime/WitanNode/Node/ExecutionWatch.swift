@@ -2,13 +2,14 @@ import CWitanSystem
 import Synchronization
 import Witan
 
-/// Names the block, the sender and the command when an application hangs or traps. Budgets count only rows and
-/// bytes, so they can't prevent either.
+/// Names the block, the sender and the command when an application hangs or traps. Budgets count
+/// only rows and bytes, so they can't prevent either.
 final class ExecutionWatch: Sendable {
   static let period = Micros.seconds(1)
   static let remedy =
     "correct the application so that this command ends, and start all nodes with it"
-  /// The number of looks after which a block is stuck. Unlike the time, it doesn't grow while the process is suspended.
+  /// The number of looks after which a block is stuck. Unlike the time, it doesn't grow while the
+  /// process is suspended.
   private static let patience = 5
 
   /// Nil between blocks.
@@ -37,7 +38,8 @@ final class ExecutionWatch: Sendable {
     return activity.block
   }
 
-  /// The process still ends as it would without this. The watch must outlive the thread's executions.
+  /// The process still ends as it would without this. The watch must outlive the thread's
+  /// executions.
   func reportTrapsOfThisThread() {
     witan_report_traps(
       { context in Unmanaged<ExecutionWatch>.fromOpaque(context).takeUnretainedValue().reportTrap()

@@ -11,8 +11,9 @@ import WitanText
 /// }
 /// ```
 ///
-/// The nodes use TLS on free ports of this machine, and a temporary folder that is deleted afterwards. If a node has
-/// failed, this throws its error. `timeout` limits each call of the network's clients.
+/// The nodes use TLS on free ports of this machine, and a temporary folder that is deleted
+/// afterwards. If a node has failed, this throws its error. `timeout` limits each call of the
+/// network's clients.
 @discardableResult
 public func withLocalNetwork<App, Value>(
   _ application: App, nodes count: Int = 4, parameters: NetworkParameters = NetworkParameters(),

@@ -28,7 +28,8 @@ final class Mailbox: Sendable {
 
   /// More bytes wait in the sockets: a busy replica must not fill the memory.
   static let byteLimit = 4 << 20
-  /// The time after which frames are dropped instead. The transport's thread must also keep the connections alive.
+  /// The time after which frames are dropped instead. The transport's thread must also keep the
+  /// connections alive.
   private static let patience = Micros.milliseconds(250)
 
   func append(_ event: Event) { state.enter { $0.events.append(event) } }

@@ -2,11 +2,11 @@ import Witan
 import WitanText
 
 extension Node {
-
-  /// Reads this node's latest executed state, which may be behind that of others. All tables can be read.
+  /// Reads this node's latest executed state, which may be behind that of others. All tables can be
+  /// read.
   ///
-  /// `body` sees one state however long it takes, and doesn't delay the node. The call waits while the
-  /// node starts or repairs its state, and throws once it has stopped.
+  /// `body` sees one state however long it takes, and doesn't delay the node. The call waits while
+  /// the node starts or repairs its state, and throws once it has stopped.
   public func read<Value>(_ body: (Snapshot) throws -> Value) async throws -> Value {
     while true {
       if let value = try await retainedState(isCertified: false)?.read(body) { return value }
@@ -19,8 +19,8 @@ extension Node {
     try inspect { RetainedState(of: &$0, isCertified: false, in: self) }??.read(body)
   }
 
-  /// The application's answer to a query, from the latest state. It is computed on the calling thread, which
-  /// may block. Nil if the node has no state to offer.
+  /// The application's answer to a query, from the latest state. It is computed on the calling
+  /// thread, which may block. Nil if the node has no state to offer.
   package func answerBlocking(_ query: [UInt8], for reader: PublicKey) -> (
     answer: [UInt8]?, block: SequenceNumber
   )? {
@@ -34,6 +34,37 @@ extension Node {
     application.state = state.map
     return try? state.read { _ in
       (application.answer(query, for: reader, under: parameters), state.block)
+    }
+  }
+
+  /// A proof of public rows in the latest certified state, for a reader that knows the members up
+  /// to an epoch. It is made on the calling thread, which may block. Nil if the node has no such
+  /// state from this block on.
+  package func proveBlocking(
+    _ question: [UInt8], since block: SequenceNumber, knownEpoch: Epoch
+  ) throws -> RowProof? {
+    let found = inspect {
+      host -> (RetainedState, CheckpointCertificate, ArraySlice<EpochChange>, isRestricted: Bool)?
+      in
+      guard let certificate = host.stableCheckpoint, certificate.sequence >= block,
+        let state = RetainedState(of: &host, isCertified: true, in: self),
+        state.block == certificate.sequence
+      else { return nil }
+      return (
+        state, certificate, host.lineage(after: knownEpoch, to: certificate.summary.epoch),
+        host.governance.isRestricted
+      )
+    }
+    guard case let (state, certificate, lineage, isRestricted)?? = found else { return nil }
+    guard !isRestricted else { throw Aborted.forbidden }
+    return try state.read { _ in
+      guard
+        let proof = try RowProof(
+          answering: question, in: state.map, under: certificate, lineage: Array(lineage))
+      else {
+        throw Aborted.malformed
+      }
+      return proof
     }
   }
 

@@ -10,7 +10,7 @@ import WitanText
 public final class Node<App: ReplicatedApplication>: Sendable {
   private let application: Deployment
   private let solver: (any NodeSolver)?
-  private let configuration: NodeConfiguration
+  package let configuration: NodeConfiguration
   let identity: ReplicaID
   /// A request may arrive twice: from its client, and in a block.
   private let verified = VerificationCache(capacity: 1 << 16)
@@ -19,7 +19,8 @@ public final class Node<App: ReplicatedApplication>: Sendable {
   private let inspections = Inspections()
   private let watch: ExecutionWatch
 
-  /// Has no side effects. Throws if the configuration can't work, or the genesis is of another application.
+  /// Has no side effects. Throws if the configuration can't work, or the genesis is of another
+  /// application.
   public convenience init(_ application: App, _ configuration: NodeConfiguration) throws {
     try configuration.genesis.require(application: App.settings.name)
     try self.init(
@@ -49,9 +50,9 @@ public final class Node<App: ReplicatedApplication>: Sendable {
   /// Runs the node until the task is cancelled. Then it finishes what it is writing, closes its
   /// connections, and returns.
   ///
-  /// Throws if the node can't start, or if a write to the disk fails. It also throws if it is cancelled while
-  /// a command hangs; that thread then runs until the process ends. A node runs only once: create
-  /// another one to start again.
+  /// Throws if the node can't start, or if a write to the disk fails. It also throws if it is
+  /// cancelled while a command hangs; that thread then runs until the process ends. A node runs
+  /// only once: create another one to start again.
   public func run() async throws {
     guard published.begin() else {
       throw Diagnostic("this node has already run", remedy: "create another one")
@@ -125,22 +126,54 @@ public final class Node<App: ReplicatedApplication>: Sendable {
   }
 
   private func openJournal() throws -> [Journal.Record]? {
-    let owner = Journal.Owner(genesis: configuration.genesis.digest, replica: identity)
-    let stored = try configuration.storage.open()
-    if stored == [], JournalMemory(of: owner.record)?.ends.mayHaveVoted == true {
+    let genesis = configuration.genesis
+    let owner = Journal.Owner(genesis: genesis.digest, replica: identity)
+    let stored = try openStorage()
+    let isRecovered = stored?.first == Journal.Owner(successor: genesis.digest).record
+    if stored == [] || isRecovered, JournalMemory(of: owner.record)?.ends.mayHaveVoted == true {
       throw Diagnostic(
         "the data folder is newly initialised, but \(identity) has run in this network before",
         remedy:
           "give its earlier folder, or an empty one if that is lost; to begin anew, create another genesis"
       )
     }
-    do { return try stored.map(owner.records) } catch {
+    if stored == [], genesis.predecessor != nil,
+      genesis.members.members.contains(where: { $0.key == configuration.key.publicKey })
+    {
+      throw Diagnostic(
+        "the genesis continues another network, and an empty folder can't show that it does so truthfully",
+        remedy: DataFolder.remedy)
+    }
+    let records: [Journal.Record]?
+    do { records = try stored.map(owner.records) } catch {
       throw error == .unknownFormat
         ? Diagnostic.environment(
           "\(error)", remedy: "run the version of Witan that wrote it, or a later one")
         : Diagnostic(
           "\(error)", remedy: "give \(identity) its own data, or an empty folder if that is lost")
     }
+    if isRecovered, let stored {
+      _ = try configuration.storage.replaceJournal(with: [owner.record] + stored.dropFirst())
+    }
+    // A node also starts with a full disk.
+    try? (configuration.storage as? DataFolder)?.remember(genesis)
+    return records
+  }
+
+  private func openStorage() throws -> [[UInt8]]? {
+    let genesis = configuration.genesis
+    let stored = try configuration.storage.open()
+    guard genesis.predecessor != nil, let folder = configuration.storage as? DataFolder,
+      let former = folder.genesis,
+      former != genesis, let records = stored,
+      records.first.flatMap(Journal.Owner.network) == former.digest
+    else { return stored }
+    let next = try folder.enter(
+      genesis, from: former, journal: records,
+      with: configuration.formerApplication?(former) ?? application)
+    configuration.log(
+      .notice, "the genesis follows from this folder, and the node continues under it")
+    return next
   }
 
   // MARK: Observing

@@ -6,9 +6,11 @@ extension NodeConfiguration {
   /// The memory of an idle node, and of its cache of signatures.
   private static let programBytes = 16 << 20
 
-  /// The memory that a node with these settings needs at most. The page cache, the solver's workers and the HTTP
-  /// service aren't included.
-  package func memoryBound(members: Int, parameters: Parameters) -> MemoryBound {
+  /// The memory that a node with these settings needs at most. The page cache, the solver's workers
+  /// and the HTTP service aren't included.
+  package func memoryBound(
+    members: Int, followers: Int = 0, parameters: Parameters
+  ) -> MemoryBound {
     let limits = FrameLimits(members: members, parameters: parameters)
     var bound = MemoryBound(members: members, parameters: parameters)
     bound.add("the cache of pages", cacheBytes)
@@ -19,6 +21,11 @@ extension NodeConfiguration {
 
     let unsent = limits.queueBytes(for: .votes) + limits.queueBytes(for: .bulk)
     bound.add("connections of members", (members - 1) * (2 * limits.replicaFrameBytes + unsent))
+    if followers > 0 {
+      bound.add(
+        "connections of followers",
+        min(followers, FeedConnections.followerLimit) * (limits.queueBytes + 8 * Bounds.chunkBytes))
+    }
 
     // The replica's thread handles one batch while the next one is gathered.
     bound.add("frames between threads", 2 * (Mailbox.byteLimit + Exchange.deliveryBytes))

@@ -1,6 +1,7 @@
 import Witan
 
-/// Judges claims in worker processes. A node never runs a solver on hostile claims in its own process.
+/// Judges claims in worker processes. A node never runs a solver on hostile claims in its own
+/// process.
 package protocol NodeSolver: Sendable {
   /// The number of claims that it judges at the same time.
   var width: Int { get }

@@ -24,21 +24,29 @@ public struct NodeStatus: Sendable {
   public internal(set) var isDiskFull = false
   /// Whether a write to the journal has taken more than five seconds so far.
   public internal(set) var isDiskHanging = false
-  /// Whether the state is damaged or outdated. The node has to fetch it before it can answer clients
-  /// and vote for checkpoints.
+  /// Whether the state is damaged or outdated. The node has to fetch it before it can answer
+  /// clients and vote for checkpoints.
   public internal(set) var lacksState = false
   /// The revision to which the node is migrating its state. It does nothing else meanwhile.
   public internal(set) var migration: Int?
-  /// The block that the application has been executing for about five seconds or more. The log names the command.
+  /// The block that the application has been executing for about five seconds or more. The log
+  /// names the command.
   public internal(set) var stuckBlock: SequenceNumber?
   /// Whether the members' states differ, and no quorum has the same one.
   public internal(set) var isSplit = false
-  /// Whether the present members know the replica by its ID and key, and it is neither a learner nor following.
+  /// Whether the present members know the replica by its ID and key, and it is neither a learner
+  /// nor following.
   public internal(set) var hasSeat = false
+  /// Whether the node gets its blocks from its sources, and isn't a member.
+  public internal(set) var isFollower = false
+  /// The source that a follower has heard last, or nil if all are silent.
+  public internal(set) var source: ReplicaID?
+  /// Nil for a follower, which doesn't see the members.
+  package internal(set) var health: NetworkHealth?
   /// The reason why the node can't judge claims. It then votes only for blocks without any.
   public internal(set) var solverProblem: String?
-  /// The bytes of memory that the node needs at most under the present members and parameters. The page cache,
-  /// the solver's workers and the HTTP service aren't included.
+  /// The bytes of memory that the node needs at most under the present members and parameters. The
+  /// page cache, the solver's workers and the HTTP service aren't included.
   public internal(set) var memoryBound = 0
   public internal(set) var metrics = NodeMetrics()
 }
@@ -61,6 +69,9 @@ public struct NodeMetrics: Hashable, Sendable {
 }
 
 extension NodeStatus {
+  package static let lackOfFeed =
+    "no source feeds this follower: they are down, or the network hasn't admitted its ID and key"
+
   package typealias Metric = (name: String, help: String, value: UInt64)
 
   /// Whether the replica takes its full part. Otherwise it counts as faulty.

@@ -1,7 +1,7 @@
 import Witan
 
-/// A node's storage, whose writes wait while the disk is full. The host doesn't vote until a write is
-/// reported.
+/// A node's storage, whose writes wait while the disk is full. The host doesn't vote until a write
+/// is reported.
 struct PatientStorage: PageStore {
   let storage: any NodeStorage
   let published: PublishedState

@@ -1,8 +1,8 @@
 import Witan
 import WitanText
 
-/// Runs a host on the calling thread. This thread never waits for the disk, the network, the execution of a
-/// block, or many signature checks.
+/// Runs a host on the calling thread. This thread never waits for the disk, the network, the
+/// execution of a block, or many signature checks.
 final class ReplicaLoop {
   /// The stack of the threads that run the application's commands and policies.
   static let stackBytes = 64 << 20
@@ -29,7 +29,8 @@ final class ReplicaLoop {
   private let states: WorkerPool
   /// Reads pages for peers.
   private let readers: WorkerPool
-  /// Answers queries, which may read many rows. A machine with expensive ones occupies only one thread.
+  /// Answers queries, which may read many rows. A machine with expensive ones occupies only one
+  /// thread.
   private let answerers: WorkerPool
   private let checkers: WorkerPool
   private let executor: WorkerPool
@@ -47,14 +48,11 @@ final class ReplicaLoop {
   /// host doesn't know.
   private var isJournalStale = false
   private let owner: [UInt8]
-  /// The epoch whose members the transport admits.
-  private var admitted: Epoch = 0
-  private var hasFormerMembers = false
+  private var admission: Admission
+  /// The time from which the health of the network is calculated again.
+  private var healthDue: Micros = 0
   /// The frames that the host has dropped in this turn.
   private var dropped: [(source: Inbox<[UInt8]>.Source, bytes: Int)] = []
-  /// The replica's epoch and the latest known one, when the limits were last derived from them.
-  private var limitedEpochs: (own: Epoch, latest: Epoch)?
-  private let memoryBound: (_ members: Int, Parameters) -> MemoryBound
 
   private static let clock: @Sendable () -> Duration = { Duration(SystemClock.uptime) }
 
@@ -76,11 +74,12 @@ final class ReplicaLoop {
     agent = configuration.agent
     self.solver = solver
     handlers = configuration.questions
-    memoryBound = configuration.memoryBound
+    admission = Admission(to: transport, configuration, published: published)
     signer = Signer(configuration.key)
     requestDue = agent == nil ? nil : 0
     self.host.delegated = [.judging, .blocks]
     self.host.solverRunsAtOnce = solver?.width ?? 1
+    self.host.sources = configuration.sources.keys.sorted()
     self.host.auditPeriod = configuration.auditPeriod
     self.host.checkingThreads = configuration.checkingThreads ?? SystemThread.processors
     journal = try WorkerPool(named: "witan-journal", threads: 1)
@@ -137,7 +136,7 @@ final class ReplicaLoop {
   private func submitOwnRequest() {
     let now = SystemClock.now
     requestDue = now.uptime + .milliseconds(250)
-    guard !host.replica.lacksState,
+    guard !host.replica.lacksState, !host.replica.isFollower,
       let operations = agent?.nextRequest(on: host, at: now.timeOfDay),
       !operations.isEmpty
     else { return }
@@ -191,9 +190,11 @@ final class ReplicaLoop {
     case .clientLeft(let connection): host.handle(.clientLeft(connection), at: SystemClock.now)
     case .connected(let id):
       connected.insert(id)
+      healthDue = 0
       if connectionLines.take(at: SystemClock.uptime) { log(.info, "\(id) is connected") }
     case .disconnected(let id, let reason):
       connected.remove(id)
+      healthDue = 0
       if connectionLines.take(at: SystemClock.uptime) {
         log(.notice, "lost the connection to \(id): \(reason)")
       }
@@ -215,12 +216,10 @@ final class ReplicaLoop {
   private func performActions() {
     while let action = host.next() { perform(action) }
     flush()
-    admitMembers()
-    updateLimits()
-    dismissFormerMembers()
     watchDisk()
     watchSolver()
     let replica = host.replica
+    admission.update(for: replica)
     published.update { status in
       status.replica = replica.id
       status.epoch = replica.epoch
@@ -236,8 +235,10 @@ final class ReplicaLoop {
       status.isDiskHanging = isDiskHanging
       status.waitingRequests = host.waitingRequests
       status.solverProblem = solverProblem
+      status.isFollower = replica.isFollower
       status.metrics = metrics
     }
+    assessHealth()
   }
 
   private func flush() {
@@ -254,45 +255,27 @@ final class ReplicaLoop {
     log(.error, "a write has taken five seconds: the node doesn't vote until it ends")
   }
 
-  /// A replica needs the latest members before it enters their epoch: they have the state.
-  private func admitMembers() {
-    let verifier = host.verifier
-    guard verifier.latestEpoch > admitted else { return }
-    for epoch in [verifier.latestEpoch.previous, verifier.latestEpoch] where epoch > admitted {
-      if let members = verifier.members(of: epoch) { transport.admit(members.members) }
+  private func assessHealth() {
+    let now = SystemClock.uptime
+    guard now >= healthDue else { return }
+    healthDue = now + .milliseconds(100)
+    let before = published.status
+    let health = before.isFollower ? nil : NetworkHealth(seenBy: host, with: before)
+    let source = before.isFollower ? host.replica.activeSource : nil
+    published.update { status in
+      status.health = health
+      status.source = source
     }
-    admitted = verifier.latestEpoch
-    hasFormerMembers = true
-  }
-
-  /// A replica that is behind gets the frames of two epochs.
-  private func updateLimits() {
-    let epochs = (own: host.replica.epoch, latest: host.replica.verifier.latestEpoch)
-    if let limitedEpochs, limitedEpochs == epochs { return }
-    limitedEpochs = epochs
-    let members = host.replica.currentMembers.count
-    var limits = FrameLimits(members: members, parameters: host.replica.parameters)
-    let latest = host.verifier.members(of: epochs.latest)?.count ?? members
-    limits.formUnion(FrameLimits(members: latest, parameters: host.verifier.parameters))
-    transport.limitFrames(to: limits)
-
-    let bound = memoryBound(members, host.replica.parameters).bytes
-    guard bound != published.status.memoryBound else { return }
-    published.update { $0.memoryBound = bound }
-    log(.info, "the node needs at most \((bound - 1) >> 20 + 1) MiB of memory")
-  }
-
-  private func dismissFormerMembers() {
-    guard hasFormerMembers, !host.replica.needsFormerMembers else { return }
-    hasFormerMembers = false
-    transport.dismissFormerMembers()
+    guard before.isFollower, (source == nil) != (before.source == nil) else { return }
+    log(source == nil ? .warning : .notice, source.map { "follows \($0)" } ?? NodeStatus.lackOfFeed)
   }
 
   private func perform(_ action: HostAction) {
     let storage = storage.storage
     observer?.performs(action)
-    // A new file costs about as much as a mebibyte of records, so the journal counts as larger, and takes
-    // longer to double. Members differ in this, so that they don't all pause for a rewrite together.
+    // A new file costs about as much as a mebibyte of records, so the journal counts as larger, and
+    // takes longer to double. Members differ in this, so that they don't all pause for a rewrite
+    // together.
     let overhead = (4 + Int(host.replica.id.rawValue % 4)) << 18
     switch action {
     case .write(let records) where !isJournalStale:
@@ -386,7 +369,9 @@ final class ReplicaLoop {
       }
       return
     }
-    outgoing.append(OutgoingFrame(bytes, to: .replica(receiver), isBulk: isBulk))
+    var frame = OutgoingFrame(bytes, to: .replica(receiver), isBulk: isBulk)
+    frame.feed = Feed.direction(of: bytes)
+    outgoing.append(frame)
   }
 
   private func send(_ frame: [UInt8], over connections: [UInt64]) {

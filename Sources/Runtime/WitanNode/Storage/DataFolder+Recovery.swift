@@ -7,10 +7,18 @@ extension DataFolder {
   /// The name of a backup's journal.
   static let backupName = "journal.backup"
 
-  /// The blocks and pages in the folder or backup, as far as they can be read. Another process may run
-  /// the node. Journals that were moved aside count if `isComplete` is set.
+  /// The blocks and pages in the folder or backup, as far as they can be read. Another process may
+  /// run the node. Journals that were moved aside count if `isComplete` is set.
   public func remains(isComplete: Bool = true) throws -> Succession.Source {
     let names = try File.names(in: path)
+    // The folder may come from another organisation. Reading a pipe would never end.
+    for name in names where ["journal", "state", "lock"].contains(where: { name.hasPrefix($0) }) {
+      let file = "\(path)/\(name)"
+      guard (name.hasSuffix("lock") ? witan_lstat(file) : witan_stat(file)).isRegular else {
+        throw Diagnostic(
+          "it isn't a plain file", remedy: "delete it, and ask its sender why", in: file)
+      }
+    }
     var records: [Journal.Record] = []
     for name in names.reversed()
     where name == "journal" || name == Self.backupName
@@ -47,8 +55,8 @@ extension DataFolder {
     return (records, true)
   }
 
-  /// Copies the latest certified state and the blocks after it to a new folder, and returns the sequence of
-  /// that state. Another process may run the node.
+  /// Copies the latest certified state and the blocks after it to a new folder, and returns the
+  /// sequence of that state. Another process may run the node.
   public func backUp(to target: String) throws -> SequenceNumber {
     guard try File.names(in: path).contains("journal") else {
       throw Diagnostic("it has no journal", remedy: "give a node's data folder", in: path)
@@ -72,6 +80,7 @@ extension DataFolder {
       try File.replace("\(target)/\(Self.backupName)", in: target) {
         _ = try RecordFile($0, with: records)
       }
+      if let genesis { try DataFolder(target).remember(genesis) }
       return state.sequence
     }
     throw Diagnostic.environment(
@@ -79,8 +88,9 @@ extension DataFolder {
       remedy: "try again some seconds after the first request, or back up another node")
   }
 
-  /// Fills this folder, which must be new, for any one member of a successor network, and returns that
-  /// network's genesis. The others begin with empty folders, and fetch the state.
+  /// Fills this folder, which must be new, for a member of a successor network, and returns that
+  /// network's genesis. Each member does this once, from the same sources, and gets the same
+  /// genesis.
   public func recover(
     _ succession: Succession, with application: Deployment, members: [Member]? = nil,
     adjusting adjust: (inout Parameters) -> Void = { _ in }
@@ -88,21 +98,33 @@ extension DataFolder {
     try succession.check(application)
     try Self.prepareEmpty(path)
     let store = try PageDatabase("\(path)/state")
+    return try write(succession, with: application, members: members, adjusting: adjust) {
+      try store.write($0, deleting: [])
+    }
+  }
+
+  /// Adds the successor's pages to the state, and then replaces the journal.
+  func write(
+    _ succession: Succession, with application: Deployment, members: [Member]? = nil,
+    adjusting adjust: (inout Parameters) -> Void = { _ in }, storing store: ([Page]) throws -> Void
+  ) throws -> Genesis {
     var batch: [Page] = []
     var bytes: Int = 0
     let (genesis, journal) = try succession.perform(
-      with: application, members: members, at: SystemClock.timeOfDay, adjusting: adjust
+      with: application, members: members, adjusting: adjust
     ) { page in
       batch.append(page)
       bytes += page.bytes.count
       guard bytes > 32 << 20 else { return }
-      try store.write(exchange(&batch, with: []), deleting: [])
+      try store(exchange(&batch, with: []))
       bytes = 0
     }
-    try store.write(batch, deleting: [])
+    try store(batch)
     try File.replace("\(path)/journal", in: path) {
-      _ = try RecordFile($0, with: journal.map(\.encoded))
+      _ = try RecordFile(
+        $0, with: [Journal.Owner(successor: genesis.digest).record] + journal.map(\.encoded))
     }
+    try remember(genesis)
     return genesis
   }
 

@@ -7,6 +7,8 @@ import WitanText
 ///
 /// ```
 /// lock              held by the process that uses the folder
+/// genesis           a copy of the network's genesis, against which a successor is checked
+/// addresses         the other members' addresses, as the node has learned them
 /// journal           the votes and blocks since the last checkpoints
 /// journal.distrusted-1   an earlier journal that was damaged or too old
 /// state             the pages of the state at the last checkpoints, with LMDB's `state-lock`
@@ -98,7 +100,8 @@ public final class DataFolder: NodeStorage {
   public func close() {
     pages.withLock { $0.take() }?.close()
     state.withLock { state in
-      // A child process that is just starting has a copy of the descriptor, and would keep the lock.
+      // A child process that is just starting has a copy of the descriptor, and would keep the
+      // lock.
       if let lock = state.lock { witan_unlock_file(lock.descriptor) }
       state = State()
     }
@@ -176,8 +179,8 @@ public final class DataFolder: NodeStorage {
     }
   }
 
-  /// Passes on the records that an ``/Witan/Audit`` needs, from the archive and the journal. The node
-  /// may be running. Returns the problems of damaged files, which are read up to the damage.
+  /// Passes on the records that an ``/Witan/Audit`` needs, from the archive and the journal. The
+  /// node may be running. Returns the problems of damaged files, which are read up to the damage.
   public func readAuditRecords(_ take: (Journal.Record) -> Void) throws -> [Diagnostic] {
     try (archiveParts().map(\.path) + [file("journal")]).compactMap { name in
       do {

@@ -6,8 +6,9 @@ import Witan
 /// It reveals that an older copy of the journal has taken its place: the copy lacks this end. The
 /// replica would forget its latest votes.
 ///
-/// The file in `/dev/shm`, which is in main memory, is named after the network and the replica. Its name has a
-/// random end, and only files of this user count: other users can neither plant nor prevent one.
+/// The file in `/dev/shm`, which is in main memory, is named after the network and the replica. Its
+/// name has a random end, and only files of this user count: other users can neither plant nor
+/// prevent one.
 struct JournalMemory {
   private let path: String
   private let file: File?
@@ -15,7 +16,7 @@ struct JournalMemory {
 
   /// Nil unless the record names the journal's owner.
   init?(of first: [UInt8]?) {
-    guard let first, first.starts(with: Journal.Owner.tag) else { return nil }
+    guard let first, Journal.Owner.namesReplica(first) else { return nil }
     let prefix = "witan-\(SHA256.hash(first).hex.prefix(32))-"
     let names = ((try? File.names(in: "/dev/shm")) ?? []).filter { $0.hasPrefix(prefix) }
     let own = names.first { name in
@@ -49,5 +50,4 @@ struct JournalMemory {
 
   /// Deletes the file, as a power failure would.
   func forget() { witan_unlink(path) }
-
 }

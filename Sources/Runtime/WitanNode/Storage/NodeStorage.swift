@@ -11,8 +11,8 @@ import Witan
 /// is lost.
 public protocol NodeStorage: PageStore {
   /// Opens the journal for this process alone, and returns its records in order. Nil if it is
-  /// missing, damaged or older than it was: the node then doesn't vote until that is safe. Keep such
-  /// a journal aside when it is replaced. Throw if its format is unknown.
+  /// missing, damaged or older than it was: the node then doesn't vote until that is safe. Keep
+  /// such a journal aside when it is replaced. Throw if its format is unknown.
   func open() throws -> [[UInt8]]?
   /// Lets another process open the journal. Nothing follows.
   func close()

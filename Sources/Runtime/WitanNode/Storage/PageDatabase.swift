@@ -10,8 +10,8 @@ final class PageDatabase: PageStore, @unchecked Sendable {
   /// As long as LMDB's reference to a long value.
   private static let placeholder = [UInt8](repeating: 0, count: 8)
 
-  /// A tag follows each page, so that reading it needs no SHA-256. Only this process has the secret: pages of an
-  /// earlier run, or of a file from elsewhere, are hashed.
+  /// A tag follows each page, so that reading it needs no SHA-256. Only this process has the
+  /// secret: pages of an earlier run, or of a file from elsewhere, are hashed.
   private static let secret: [UInt8] = (0..<16).map { _ in .random(in: 0 ... .max) }
 
   private static func tagKey(for digest: Digest) -> Digest {
@@ -27,6 +27,12 @@ final class PageDatabase: PageStore, @unchecked Sendable {
   /// Throws ``StateFault/storeLost`` if the file is damaged.
   init(_ path: String, isReadOnly: Bool = false) throws {
     self.path = path
+    // Even a reader writes to the lock. In a stranger's folder, it could be a link to the reader's key.
+    if isReadOnly, case let lock = witan_lstat("\(path)-lock"), lock.exists,
+      !lock.isRegular || lock.links > 1
+    {
+      throw Diagnostic("it isn't a plain file", remedy: "delete it", in: "\(path)-lock")
+    }
     var opened: OpaquePointer?
     try check(witan_lmdb_open(path, isReadOnly, &opened), "open")
     handle = opened

@@ -5,12 +5,12 @@ import WitanText
 
 /// Pages of states in an LMDB file.
 ///
-/// If the file is too damaged to be written, it is renamed to `PATH.damaged-1`, and an empty one takes
-/// its place.
+/// If the file is too damaged to be written, it is renamed to `PATH.damaged-1`, and an empty one
+/// takes its place.
 ///
-/// LMDB never shrinks a file. If a third of it stays unused, a thread copies the pages to `PATH.new`,
-/// which receives all writes meanwhile and then replaces the file. The same restores a file that is
-/// deleted while it is open.
+/// LMDB never shrinks a file. If a third of it stays unused, a thread copies the pages to
+/// `PATH.new`, which receives all writes meanwhile and then replaces the file. The same restores a
+/// file that is deleted while it is open.
 public final class PageFile: PageStore {
   private enum Compaction {
     case idle
@@ -30,13 +30,11 @@ public final class PageFile: PageStore {
   /// Locked during each write.
   private let compaction = Mutex(Compaction.idle)
 
-  /// Opens the file, or creates it. Other processes may read it meanwhile, but this process must not
-  /// open it twice.
+  /// Opens the file, or creates it. Other processes may read it meanwhile, but this process must
+  /// not open it twice.
   public init(
     _ path: String, isReadOnly: Bool = false, compactingAfter delay: Duration = .seconds(20)
-  )
-    throws
-  {
+  ) throws {
     // The file may be a link to another disk.
     let isLink = witan_lstat(path).isLink
     // A link can be resolved only if its target exists.
@@ -154,7 +152,7 @@ public final class PageFile: PageStore {
         }
         pages.append(page)
         last = digest
-        bytes = bytes + page.bytes.count
+        bytes += page.bytes.count
       }
       compaction = .copying(to: copy, after: last)
       guard pages.isEmpty else { return try copy.write(pages, deleting: []) }

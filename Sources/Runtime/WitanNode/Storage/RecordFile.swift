@@ -11,10 +11,11 @@ import WitanText
 /// sector  496 bytes of content, 16 bytes of checksum
 /// ```
 ///
-/// A batch is synced before the next one is written, and starts at a new sector. The space after the
-/// last batch is filled with zeros in advance. So a power failure during a write leaves sectors that
-/// are complete, and sectors of zeros; it never leaves anything else, since disks write a sector as
-/// a whole. Such a batch was never reported as written, and is dropped. All other errors are damage.
+/// A batch is synced before the next one is written, and starts at a new sector. The space after
+/// the last batch is filled with zeros in advance. So a power failure during a write leaves sectors
+/// that are complete, and sectors of zeros; it never leaves anything else, since disks write a
+/// sector as a whole. Such a batch was never reported as written, and is dropped. All other errors
+/// are damage.
 ///
 /// Each checksum also covers all earlier batches and the sector's number, so that no old or moved
 /// sector fits.
@@ -138,14 +139,15 @@ final class RecordFile {
     chain = SHA256.hash(checksums)
   }
 
-  /// Makes sure that there is space up to an offset. Fails before anything is written if the disk is
-  /// full.
+  /// Makes sure that there is space up to an offset. Fails before anything is written if the disk
+  /// is full.
   private func reserve(_ end: Int) throws {
     guard end > reserved else { return }
     let target = (end + Self.step - 1) / Self.step * Self.step
     let code = witan_reserve(file.descriptor, reserved, target - reserved)
     guard code == 0 else { throw File.failure("extend", file.path, code) }
-    // Written space is faster to sync than space that was only reserved. Large batches would gain nothing from it.
+    // Written space is faster to sync than space that was only reserved. Large batches would gain
+    // nothing from it.
     if end - size < Self.step / 32 {
       try file.write([UInt8](repeating: 0, count: target - end), at: end)
     }

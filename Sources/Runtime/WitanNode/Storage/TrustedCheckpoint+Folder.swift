@@ -2,10 +2,11 @@ import Witan
 import WitanText
 
 extension TrustedCheckpoint {
-  /// The latest stable checkpoint in a node's data folder. The node may be running. Its journal lacks
-  /// the members of the checkpoint from which it started.
-  package init(latestIn folder: String, of genesis: Genesis, from start: TrustedCheckpoint?) throws
-  {
+  /// The latest stable checkpoint in a node's data folder. The node may be running. Its journal
+  /// lacks the members of the checkpoint from which it started.
+  package init(
+    latestIn folder: String, of genesis: Genesis, from start: TrustedCheckpoint?
+  ) throws {
     var latest: CheckpointCertificate?
     var memberships: [Epoch: Membership] = [0: genesis.members]
     if let start = start ?? genesis.checkpoint {

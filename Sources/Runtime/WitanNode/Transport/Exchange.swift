@@ -8,6 +8,9 @@ final class Exchange: @unchecked Sendable {
   // Unchecked: used only on the loop's thread once that runs.
 
   let members: MemberConnections
+  let feeds: FeedConnections
+  private let addressFolder: String?
+  private var addressFile: AddressFile?
   private let loop: EventLoop
   private let context: TLSContext
   private let connections: Connections
@@ -30,7 +33,8 @@ final class Exchange: @unchecked Sendable {
 
   init(
     _ loop: EventLoop, _ genesis: Genesis, identity: ReplicaID, key: Ed25519.SecretKey,
-    peers: [ReplicaID: Address], clientLimit: Int
+    peers: [ReplicaID: Address], sources: [ReplicaID: Address], addressFolder: String?,
+    clientLimit: Int
   ) throws(Diagnostic) {
     self.loop = loop
     signer = Signer(key)
@@ -38,6 +42,9 @@ final class Exchange: @unchecked Sendable {
     connections = Connections(on: loop)
     members = MemberConnections(
       of: identity, among: genesis.members.members, at: peers, context, connections, on: loop)
+    members.follows = !sources.isEmpty
+    feeds = FeedConnections(to: sources, beside: members, context, connections, on: loop)
+    self.addressFolder = addressFolder
     clientFrameBytes =
       InboxRoom(members: genesis.members.count, parameters: genesis.parameters).clientFrameBytes
     // Clients leave enough descriptors for members, files and handshakes.
@@ -66,8 +73,20 @@ final class Exchange: @unchecked Sendable {
     if let own = advertised ?? (bound.isWildcard ? nil : bound) {
       members.book.announce(own, by: signer, sequence: SystemClock.timeOfDay.rawValue)
     }
+    if let addressFolder {
+      addressFile = try AddressFile(in: addressFolder)
+      members.remembered = addressFile?.read() ?? []
+      saveAddressesRegularly()
+    }
     members.start { [unowned self] in add($0) }
+    feeds.start { [unowned self] in add($0) }
     return bound
+  }
+
+  /// A member that keeps announcing new addresses causes one write a second at most.
+  private func saveAddressesRegularly() {
+    addressFile?.save(members.book.records)
+    loop.after(.seconds(1)) { [weak self] in self?.saveAddressesRegularly() }
   }
 
   private func add(_ event: TransportEvent) {
@@ -91,7 +110,10 @@ final class Exchange: @unchecked Sendable {
 
   func end() {
     deliver = nil
+    addressFile?.save(members.book.records)
+    addressFile?.close()
     members.stop()
+    feeds.stop()
     connections.closeAll()
   }
 
@@ -105,7 +127,12 @@ final class Exchange: @unchecked Sendable {
   func send(_ frames: [OutgoingFrame]) {
     for frame in frames {
       switch frame.receiver {
-      case .replica(let id): members.send(frame.bytes, to: id, frame.isBulk ? .bulk : .votes)
+      case .replica(let id):
+        if let direction = frame.feed {
+          feeds.send(frame.bytes, to: id, direction)
+        } else {
+          members.send(frame.bytes, to: id, frame.isBulk ? .bulk : .votes)
+        }
       case .client(let number):
         if NodeQuestion.isQuestion(frame.bytes),
           let origin = connections[number]?.origin
@@ -125,10 +152,16 @@ final class Exchange: @unchecked Sendable {
 
   private func accept(_ socket: Int32, _ peer: SocketAddress) {
     guests.reserved = members.machines
-    let role = Channel.Role.server { [unowned self] in members.keys.owner(of: $0) != nil }
+    let role = Channel.Role.server { [unowned self] in
+      members.keys.owner(of: $0) != nil || feeds.owner(of: $0) != nil
+    }
     // Open connections follow a change of the limit.
-    let limit = { [unowned self] (purpose: ConnectionPurpose) in
-      purpose == .client ? clientFrameBytes : Bounds.frameBytes
+    let limit = { [unowned self] (purpose: ConnectionPurpose) -> Int in
+      switch purpose {
+      case .client: clientFrameBytes
+      case .feed: Feed.questionBytes
+      case .votes, .bulk: Bounds.frameBytes
+      }
     }
     guard guests.allowsHandshake(from: peer.origin, at: SystemClock.uptime),
       let channel = try? Channel(
@@ -157,7 +190,11 @@ final class Exchange: @unchecked Sendable {
       // TLS lets a handshake succeed in which no protocol was offered.
       return connections.close(connection, ConnectionFailure("it names no protocol"))
     }
-    if purpose == .client { serve(connection, event) } else { members.handle(connection, event) }
+    switch purpose {
+    case .client: serve(connection, event)
+    case .feed: feeds.handle(connection, event)
+    case .votes, .bulk: members.handle(connection, event)
+    }
   }
 
   // MARK: Clients

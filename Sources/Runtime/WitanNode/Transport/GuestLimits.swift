@@ -83,8 +83,8 @@ struct GuestLimits {
     return origins[origin]?.bytes.charge(bytes + pieces * Self.pieceCost, at: now) ?? 0
   }
 
-  /// Counts a frame again that the node had no room for, several times. Returns the time for which its connection
-  /// must not be read. It is short enough that no connection has to end.
+  /// Counts a frame again that the node had no room for, several times. Returns the time for which
+  /// its connection must not be read. It is short enough that no connection has to end.
   mutating func charge(dropped bytes: Int, to origin: UInt64, at now: Micros) -> Micros {
     guard let debt = origins[origin]?.bytes.charge(0, at: now) else { return 0 }
     guard debt < Self.debtLimit / 8 else { return debt }
@@ -100,8 +100,8 @@ struct GuestLimits {
     _ = origins[origin]?.questions.charge(NodeQuestion.surcharge(for: answer), at: now)
   }
 
-  /// Counts a reply or answer, so that a machine pays for the reads that it causes. Returns the time for
-  /// which its connection must not be read.
+  /// Counts a reply or answer, so that a machine pays for the reads that it causes. Returns the
+  /// time for which its connection must not be read.
   mutating func charge(sent bytes: Int, to origin: UInt64, at now: Micros) -> Micros {
     bytes > 4_096 ? origins[origin]?.answers.charge(bytes, at: now) ?? 0 : 0
   }
@@ -111,7 +111,8 @@ struct GuestLimits {
     origins[origin, default: Origin()].connections += 1
   }
 
-  /// The machine that has to give up a connection after this one has added one, if there are too many.
+  /// The machine that has to give up a connection after this one has added one, if there are too
+  /// many.
   func crowding(after origin: UInt64) -> UInt64? {
     let own = origins[origin]?.connections ?? 0
     guard own <= connectionsPerOrigin else { return origin }

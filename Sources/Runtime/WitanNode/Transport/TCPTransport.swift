@@ -4,7 +4,7 @@ import WitanText
 /// TLS connections over TCP, on one thread.
 ///
 /// Each pair of replicas has two connections, one for votes and one for large frames. Either of
-/// them may open these. Everyone else is a client.
+/// them may open these. A follower opens one to each of its sources. Everyone else is a client.
 public final class TCPTransport: Transport {
   private let loop: EventLoop
   private let exchange: Exchange
@@ -12,15 +12,18 @@ public final class TCPTransport: Transport {
   private let advertised: Address?
   private let thread = ConditionLock<SystemThread?>(nil)
 
-  /// `peers` are the addresses of some other replicas, which know those of the rest. `advertised` is
-  /// described at ``NodeConfiguration/advertisedAddress``. No socket is opened before ``start(_:)``.
+  /// `peers` are the addresses of some other replicas, which know those of the rest. `advertised`
+  /// is described at ``NodeConfiguration/advertisedAddress``. `sources` feed a follower. Learned
+  /// addresses are kept in `addressFolder`. No socket is opened before ``start(_:)``.
   public init(
     genesis: Genesis, identity: ReplicaID, key: Ed25519.SecretKey, listening address: Address,
-    advertising advertised: Address? = nil, peers: [ReplicaID: Address], clientLimit: Int = 1_024
+    advertising advertised: Address? = nil, peers: [ReplicaID: Address],
+    sources: [ReplicaID: Address] = [:], addressFolder: String? = nil, clientLimit: Int = 1_024
   ) throws(Diagnostic) {
     loop = try EventLoop()
     exchange = try Exchange(
-      loop, genesis, identity: identity, key: key, peers: peers, clientLimit: clientLimit)
+      loop, genesis, identity: identity, key: key, peers: peers, sources: sources,
+      addressFolder: addressFolder, clientLimit: clientLimit)
     self.address = address
     self.advertised = advertised ?? (address.isWildcard ? peers[identity] : nil)
   }
@@ -49,7 +52,15 @@ public final class TCPTransport: Transport {
 
   public func admit(_ members: [Member]) {
     let exchange = exchange
-    loop.submit { exchange.members.admit(members) }
+    loop.submit {
+      exchange.members.admit(members)
+      exchange.feeds.closeFormerFollowers()
+    }
+  }
+
+  public func admit(followers: [Member]) {
+    let exchange = exchange
+    loop.submit { exchange.feeds.admit(followers: followers) }
   }
 
   public func dismissFormerMembers() {

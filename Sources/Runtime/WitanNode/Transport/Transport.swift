@@ -9,15 +9,18 @@ public protocol Transport: Sendable {
   /// Sends frames, and never waits for the network.
   func send(_ frames: [OutgoingFrame])
 
-  /// Changes the replicas from which connections are accepted: the members of an epoch. Those that it has
-  /// removed stay connected for now, because they may be the only ones with the state.
+  /// Changes the replicas from which connections are accepted: the members of an epoch. Those that
+  /// it has removed stay connected for now, because they may be the only ones with the state.
   func admit(_ members: [Member])
+
+  /// Changes the followers that may connect. Does nothing by default, so that the node feeds none.
+  func admit(followers: [Member])
 
   /// Closes the connections of the removed members, and refuses their keys from now on.
   func dismissFormerMembers()
 
-  /// Reports the limits at the start, and when they change. The node's memory is bounded only if the transport
-  /// keeps to them. Does nothing by default.
+  /// Reports the limits at the start, and when they change. The node's memory is bounded only if
+  /// the transport keeps to them. Does nothing by default.
   func limitFrames(to limits: FrameLimits)
 
   /// Reports frames for which the node had no room. Reading more of them would be wasted work. Does
@@ -29,6 +32,7 @@ public protocol Transport: Sendable {
 }
 
 extension Transport {
+  public func admit(followers: [Member]) {}
   public func limitFrames(to limits: FrameLimits) {}
   public func slowDown(after dropped: [(source: Inbox<[UInt8]>.Source, bytes: Int)]) {}
 }
@@ -45,6 +49,8 @@ public struct OutgoingFrame: Sendable {
   public let receiver: Receiver
   /// Whether the frame may take long, and must not delay votes.
   public let isBulk: Bool
+  /// Nil unless the frame goes from a follower to its source, or back.
+  var feed: Feed.Direction?
 
   public init(_ bytes: [UInt8], to receiver: Receiver, isBulk: Bool = false) {
     self.bytes = bytes

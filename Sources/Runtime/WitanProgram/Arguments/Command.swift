@@ -44,7 +44,8 @@ package struct Command: Sendable {
         parameters: parameters.map { $0.lifted(into: \.options).noting(in: \.files) }
           + SharedOptions.parameters.map { $0.lifted(into: \.shared) })
       try parser.parse(arguments, into: &all)
-      let (options, files) = (all.options, all.files)
+      let options = all.options
+      let files = all.files
       return Call(shared: all.shared) { output in
         try NamedFile.check(files)
         return try run(options, output)

@@ -34,6 +34,10 @@ package struct CommandSyntax: Hashable, Sendable {
   var subcommands: [CommandSyntax]
   /// Whether it can be called without a subcommand.
   var isRunnable: Bool
+  var preparations: [Preparation] = []
+
+  /// The commands to run before the examples.
+  var preparation: [String] { Preparation.steps(for: examples.map(\.line), among: preparations) }
 
   var name: String { path.last ?? "" }
   var call: String { path.joined(separator: " ") }
@@ -64,6 +68,14 @@ package struct CommandSyntax: Hashable, Sendable {
     return copy
   }
 
+  /// The same command, whose pages also say what their examples need.
+  func prepared(by preparations: [Preparation]) -> CommandSyntax {
+    var copy = self
+    copy.preparations = preparations
+    copy.subcommands = subcommands.map { $0.prepared(by: preparations) }
+    return copy
+  }
+
   /// `witan simulate [options]`
   var usage: String {
     let command = subcommands.isEmpty ? [] : [isRunnable ? "[COMMAND]" : "COMMAND"]
@@ -75,7 +87,8 @@ package struct CommandSyntax: Hashable, Sendable {
 }
 
 extension String {
-  /// Texts are written for `witan`. This puts another program's name before the commands that all programs have.
+  /// Texts are written for `witan`. This puts another program's name before the commands that all
+  /// programs have.
   func naming(_ program: String) -> String {
     guard program != "witan" else { return self }
     return replacing(

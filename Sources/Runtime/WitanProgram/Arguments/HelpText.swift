@@ -35,6 +35,9 @@ package struct HelpText: Sendable {
             ["  \($0.line)", "      \(palette.paint($0.meaning, .faint))"]
           })
     }
+    if case let steps = syntax.preparation, !steps.isEmpty {
+      sections.append([palette.paint("To try them, first run:", .strong)] + steps.map { "  \($0)" })
+    }
     return Array(sections.filter { !$0.isEmpty }.joined(separator: [""]))
   }
 
@@ -86,6 +89,7 @@ extension CommandSyntax {
       "parameters": .array((parameters + shared).map(\.json)),
       "examples": .array(
         examples.map { ["line": .string($0.line), "meaning": .string($0.meaning)] }),
+      "preparation": .strings(preparation),
       "commands": .array(subcommands.map(\.json)),
     ]
   }

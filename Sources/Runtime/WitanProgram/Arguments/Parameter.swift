@@ -89,9 +89,9 @@ extension Parameter {
   }
 
   /// Parses a text into the field. An error begins with `subject`.
-  package func parse(_ text: String, into root: inout Root, calling subject: String)
-    throws(Diagnostic)
-  {
+  package func parse(
+    _ text: String, into root: inout Root, calling subject: String
+  ) throws(Diagnostic) {
     do { try apply(&root, text) } catch {
       throw Diagnostic("\(subject) \(error.problem)", remedy: error.remedy)
     }

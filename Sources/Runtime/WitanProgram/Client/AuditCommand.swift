@@ -17,7 +17,8 @@ struct AuditCommand: Sendable {
         "data folders of nodes, for a fork across views"),
     ], network: ClientOptions.offline,
     examples: [
-      Example("witan client --genesis genesis audit a.block b.block", "exits with 3 after a fork"),
+      Example(
+        "witan client --genesis net/genesis audit a.block b.block", "exits with 3 after a fork"),
       Example(
         "witan client --cluster net audit a.block b.block --archives net/r0/data",
         "also reads a node's view-changes"),
@@ -54,9 +55,9 @@ struct AuditCommand: Sendable {
   }
 
   /// Two blocks at one height: the network has forked.
-  private func reportFork(_ blocks: [CertifiedBlock], _ verifier: Verifier, _ output: Output) throws
-    -> Bool
-  {
+  private func reportFork(
+    _ blocks: [CertifiedBlock], _ verifier: Verifier, _ output: Output
+  ) throws -> Bool {
     var audit = Audit(verifier)
     for block in blocks { audit.add(block.certificate) }
     let forks = audit.findings().violations

@@ -1,7 +1,8 @@
 import Witan
 import WitanText
 
-/// `client call`, `ask`, `watch` and `schema`: the commands, queries and events of any application, as JSON.
+/// `client call`, `ask`, `watch` and `schema`: the commands, queries and events of any application,
+/// as JSON.
 struct CallCommands: Sendable {
   private struct Options: Sendable {
     var json: String?
@@ -13,7 +14,13 @@ struct CallCommands: Sendable {
 
   let applications: [any NodeApplication.Type]
 
-  var all: [Command] { [call, ask, watch, schema] }
+  var all: [Command] {
+    func hasQueries<Kind: NodeApplication>(_: Kind.Type) -> Bool {
+      Kind.App.Query.self != Never.self
+    }
+    return applications.contains { hasQueries($0) }
+      ? [call, ask, watch, schema] : [call, watch, schema]
+  }
 
   // MARK: Commands and queries
 

@@ -42,7 +42,9 @@ package enum ClientCommand {
     ], network: ClientOptions.offline,
     examples: [
       Example("witan client --cluster net checkpoint net/r0/data latest", "writes a checkpoint"),
-      Example("witan client --genesis genesis checkpoint data latest", "the same with a genesis"),
+      Example(
+        "witan client --genesis net/genesis checkpoint net/r1/data latest",
+        "the same with a genesis"),
     ]
   ) { own, options, output in
     let checkpoint = try TrustedCheckpoint(
@@ -68,19 +70,14 @@ package enum ClientCommand {
     let client = try options.client(of: NoApplication.self)
     // Members that don't answer are a result, and not an error.
     let statuses = try ClientOptions().wait {
-      await client.statuses(within: min(options.timeout, .seconds(2)))
+      await client.statuses(within: min(options.timeout, .seconds(3)))
     }
     let replicas = client.members.members.map(\.id)
-    let voting = replicas.filter { statuses[$0]?["votes"] == .bool(true) }
-    // Without a quorum of solvers, the network still runs commands that have no claims.
-    let judging = voting.filter { statuses[$0]?["solverProblem"]?.string == nil }
-    let tolerated =
-      client.members.toleratedFailures(among: judging)
-      ?? client.members.toleratedFailures(among: voting).map { _ in 0 }
+    let health = NetworkHealth(of: client.members, statuses: statuses)
     output.line(
       statuses.isEmpty
         ? "No member answers: all are down, or --genesis or --peers is wrong."
-        : "The network \(Human.tolerance(tolerated)).")
+        : "The network \(health.headline).")
     output.show(
       replicas.map { id in
         let status = statuses[id]
@@ -98,10 +95,15 @@ package enum ClientCommand {
           Fact("migration", status?["migration"] ?? nil),
           Fact("stuckBlock", status?["stuckBlock"] ?? nil),
           Fact("solverProblem", status?["solverProblem"] ?? nil),
-          Fact("toleratedFailures", .optional(tolerated) { .count($0) }),
+          Fact("toleratedFailures", .optional(health.toleratedFailures) { .count($0) }),
+          Fact("problem", .optional(health.problem(of: id), JSON.string)),
         ]
       })
     for id in replicas {
+      // The table shows the other reasons.
+      if statuses[id]?["votes"] == .bool(true), let problem = health.problem(of: id) {
+        output.line("Not counted: \(problem).")
+      }
       if let revision = statuses[id]?["migration"]?.unsigned {
         output.line("\(id) is migrating its state to revision \(revision).")
       }

@@ -168,9 +168,7 @@ package struct ClientOptions: Sendable {
   /// Has a command executed or refused, and saves its receipt in a new file.
   package func submit<App: ReplicatedApplication>(
     _ command: App.Command, to _: App.Type, receipt path: String?
-  )
-    throws -> CallOutcome
-  {
+  ) throws -> CallOutcome {
     let client = try client(of: App.self)
     // No node can create the receipt later.
     try path.map(TextFile.create)

@@ -3,7 +3,8 @@ import WitanText
 
 /// The rows that a command line names.
 ///
-/// A key is given as one word for each of its *parts*: a `Pair` has those of its two halves, and any other type is one.
+/// A key is given as one word for each of its *parts*: a `Pair` has those of its two halves, and
+/// any other type is one.
 struct RowSelection: Sendable {
   /// The name of the table, and the first parts of the key or of the indexed field.
   var words: [String] = []
@@ -50,9 +51,9 @@ struct RowSelection: Sendable {
     return (table, cursor.map(range.after) ?? range)
   }
 
-  private func narrowed(_ key: [UInt8], nextPart type: (any Codable.Type)?, of table: TableView)
-    throws -> RowRange
-  {
+  private func narrowed(
+    _ key: [UInt8], nextPart type: (any Codable.Type)?, of table: TableView
+  ) throws -> RowRange {
     guard let type else {
       guard index == nil else { return RowRange(prefix: key) }
       // Exactly the range of one row, or `mayRead` wouldn't recognise it.

@@ -8,9 +8,9 @@ struct VerifyCommand: Sendable {
   private var paths: [String] = []
   private var claim: String?
 
-  static func command(of applications: [any NodeApplication.Type], _ theorem: ReceiptTheorem?)
-    -> Command
-  {
+  static func command(
+    of applications: [any NodeApplication.Type], _ theorem: ReceiptTheorem?
+  ) -> Command {
     let claim = Parameter<Self>.option(
       "claim", \.claim, .file, "SMT-LIB file whose statements a ledger's receipts must prove")
     return .client(
@@ -22,7 +22,8 @@ struct VerifyCommand: Sendable {
         + (theorem == nil ? [] : [claim]),
       network: ClientOptions.offline,
       examples: [
-        Example("witan client --genesis genesis verify proof", "prints its rows and their time"),
+        Example(
+          "witan client --genesis net/genesis verify proof", "prints its rows and their time"),
         Example("witan client --cluster net verify *.receipt", "checks several"),
       ]
     ) { own, options, output in
@@ -43,9 +44,7 @@ struct VerifyCommand: Sendable {
   /// Prints what each file shows. An invalid one shows nothing.
   private func checkFiles(
     of application: any NodeApplication.Type, _ options: ClientOptions, _ output: Output
-  )
-    throws -> (receipts: [Receipt], areValid: Bool)
-  {
+  ) throws -> (receipts: [Receipt], areValid: Bool) {
     var receipts: [Receipt] = []
     var areValid = true
     for (number, path) in paths.enumerated() {
@@ -80,9 +79,7 @@ struct VerifyCommand: Sendable {
 
   private static func facts(
     of proof: RowProof, in application: any NodeApplication.Type, _ client: inout LightClient
-  )
-    throws -> [Fact]
-  {
+  ) throws -> [Fact] {
     let range = try proof.subject.range
     let proved = try proof.read(range, with: &client)
     // The name isn't enough: a public table with that of a private one is always provably empty.
@@ -97,9 +94,9 @@ struct VerifyCommand: Sendable {
     return TableView(layout: layout, application: application).facts(of: proved, in: range)
   }
 
-  private static func facts<Kind: NodeApplication>(of receipt: Receipt, in _: Kind.Type) throws
-    -> [Fact]
-  {
+  private static func facts<Kind: NodeApplication>(
+    of receipt: Receipt, in _: Kind.Type
+  ) throws -> [Fact] {
     func list(_ key: String, _ title: String, _ values: [JSON]) -> [Fact] {
       [Fact(key, .array(values))] + values.map { .text(title, $0.harmlessText) }
     }
@@ -134,9 +131,7 @@ struct VerifyCommand: Sendable {
   /// A quorum has judged each claim of a request that was executed, whatever the result.
   private static func report(
     claimsOf path: String, in receipts: [Receipt], _ theorem: ReceiptTheorem, _ output: Output
-  )
-    throws -> Bool
-  {
+  ) throws -> Bool {
     let theorems = receipts.flatMap(\.request.operations).compactMap(theorem.digest)
     let claims = try GivenClaim.readValid(path, budget: Claim.defaultBudget).map {
       (given: $0, isProved: theorems.contains($0.file.claim.theorem))

@@ -39,6 +39,8 @@ final class ByzantineTransport: Transport {
 
   func admit(_ members: [Member]) { honest.admit(members) }
 
+  func admit(followers: [Member]) { honest.admit(followers: followers) }
+
   func dismissFormerMembers() { honest.dismissFormerMembers() }
 
   func stop() { honest.stop() }

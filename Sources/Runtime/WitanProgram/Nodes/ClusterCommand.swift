@@ -35,7 +35,8 @@ struct ClusterCommand<Network: NetworkOptions>: Sendable {
       ] + Network.clusterParameters.map { $0.lifted(into: \.network) },
       examples: [
         Example("witan cluster --data net", "runs four nodes until Ctrl-C"),
-        Example("witan client --cluster net status", "shows them, in another terminal"),
+        Example(
+          "witan cluster --data net --application ledger", "runs a ledger instead of a store"),
       ]
     ) { try $0.run($1) }
   }
@@ -71,6 +72,7 @@ struct ClusterCommand<Network: NetworkOptions>: Sendable {
       })
     output.line()
     output.line("Try: \(output.program) \(Network.suggestion(for: folder))")
+    output.line("The dashboards ask for the token in \(try folder.tokenFile().quotedPath).")
     output.line("Ctrl-C stops the nodes.")
     while signals.next() == WITAN_SIGCHLD {
       for index in nodes.indices.reversed() {

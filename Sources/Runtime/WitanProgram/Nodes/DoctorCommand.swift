@@ -90,7 +90,7 @@ enum DoctorCommand {
       if free < 1 << 30 {
         "make space: a node without any doesn't vote"
       } else if time > 20e6 {
-        "use a faster disk: each request waits for two syncs"
+        "use a faster disk: each request waits for a sync"
       } else { nil }
     return Finding(subject: subject, text: text, remedy: remedy)
   }
@@ -103,12 +103,19 @@ enum DoctorCommand {
     let key = try options.key.map { try KeyFile.read($0, remedy: "give the replica's key file") }
     var members: [Member] = genesis.members.members
     var statuses: [ReplicaID: JSON] = [:]
-    if let peers = options.peers, let key = key ?? .random() {
+    var health: NetworkHealth?
+    if let peers = options.peers ?? options.follow, let key = key ?? .random() {
+      // The node itself knows where the members have moved.
+      var addresses = peers.addresses
+      if let own = options.replica, let address = options.advertise {
+        addresses[ReplicaID(own)] = address
+      }
       let client = try ApplicationClient<NoApplication>(
         genesis: genesis, from: options.checkpoint.map { try TrustedCheckpoint(file: $0) },
-        peers: peers.addresses, key: key)
-      statuses = try ClientOptions().wait { await client.statuses(within: .seconds(2)) }
+        peers: addresses, key: key)
+      statuses = try ClientOptions().wait { await client.statuses(within: .seconds(3)) }
       members = client.members.members
+      health = NetworkHealth(of: client.members, statuses: statuses)
     }
     let owner = members.first { $0.key == key?.publicKey }?.id
     let replica = options.replica.map { ReplicaID($0) } ?? owner
@@ -125,7 +132,7 @@ enum DoctorCommand {
       findings.append(
         journal(in: folder, of: replica.map { .init(genesis: genesis.digest, replica: $0) }))
     }
-    return findings + (options.peers == nil ? [] : members.map { peer($0.id, statuses[$0.id]) })
+    return findings + (health == nil ? [] : members.map { peer($0.id, statuses[$0.id], health) })
   }
 
   private static func journal(in folder: String, of owner: Journal.Owner?) -> Finding {
@@ -140,7 +147,16 @@ enum DoctorCommand {
     return Finding(subject: "journal", text: "it exists")
   }
 
-  private static func peer(_ id: ReplicaID, _ status: JSON?) -> Finding {
+  private static func peer(_ id: ReplicaID, _ status: JSON?, _ health: NetworkHealth?) -> Finding {
+    let remedies: [NetworkHealth.Standing: String] = [
+      .wrongClock: "synchronise that machine's clock",
+      .cutOff: "check the firewalls and addresses of those nodes",
+    ]
+    if let health, let remedy = remedies[health.standing(of: id)],
+      let problem = health.problem(of: id)
+    {
+      return Finding(subject: "\(id)", text: problem, remedy: remedy)
+    }
     if let problem = status?["solverProblem"]?.string {
       return Finding(
         subject: "\(id)", text: "it judges no claims: \(problem.harmless)",

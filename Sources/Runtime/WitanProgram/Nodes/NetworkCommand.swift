@@ -1,3 +1,4 @@
+import CWitanSystem
 import Witan
 import WitanNode
 import WitanText
@@ -13,7 +14,8 @@ package enum NetworkCommand {
     var revision: UInt64?
     var version: UInt64?
     var isOn: Bool?
-    var waits = false
+    var isFollower = false
+    var file: String?
 
     var publicKeys: [PublicKey] {
       get throws { try keys.map { try PublicKey(argument: $0, of: "KEY") } }
@@ -26,7 +28,9 @@ package enum NetworkCommand {
     }
   }
 
-  package static func command(creatingWith create: Command) -> Command {
+  package static func command(
+    of applications: [any NodeApplication.Type], creatingWith create: Command
+  ) -> Command {
     Command(
       "network", .run, "create a network, and change it while it runs",
       discussion: [
@@ -39,7 +43,8 @@ package enum NetworkCommand {
           "witan network create --keys a.key,b.key --out genesis", "creates a network of two"),
         Example(
           "witan network --cluster net show", "prints the members, parameters and pending changes"),
-      ], subcommands: [create, show] + changes)
+      ],
+      subcommands: [create, ShowCommand.command(of: applications)] + changes + OfflineCommands.all)
   }
 
   private static let id: Parameter<Options> = .operand(
@@ -55,10 +60,23 @@ package enum NetworkCommand {
   ]
 
   private static let changes: [Command] = [
-    change("add", "add a member, once its node has the state", like: "4 new.key", member) {
-      .add(try $0.member(or: $1.nextMembers.map(\.power).min() ?? 1))
+    change(
+      "add", "add a member, once its node has the state, or a follower", like: "4 new.key",
+      member + [
+        .flag(
+          "follower", \.isFollower,
+          "add a node without a vote, which sees all blocks and the whole state")
+      ]
+    ) { own, now in
+      let member = try own.member(or: now.nextMembers.map(\.power).min() ?? 1)
+      guard own.isFollower else { return .add(member) }
+      guard own.power == nil else {
+        throw Diagnostic("a follower has no voting power", remedy: "leave out --power")
+      }
+      return .addFollower(member.id, key: member.key)
     },
-    change("remove", "remove a member", like: "3", [id]) { own, _ in .remove(ReplicaID(own.id ?? 0))
+    change("remove", "remove a member or a follower", like: "3", [id]) { own, _ in
+      .remove(ReplicaID(own.id ?? 0))
     },
     change("replace", "give a member another key or voting power", like: "2 new.key", member) {
       own, now in
@@ -80,7 +98,9 @@ package enum NetworkCommand {
     ) { own, _ in
       .set(["revision": own.revision, "protocol-version": own.version].compactMapValues(\.self))
     },
-    change("cancel", "withdraw the pending changes", like: "", []) { _, _ in .cancel },
+    change("cancel", "withdraw the pending changes, and the key's approvals", like: "", []) {
+      _, _ in .cancel
+    },
     change("administrators", "replace the administrators", like: "a.key b.key c.key", keys) {
       own, _ in
       .administrators(try own.publicKeys)
@@ -95,23 +115,15 @@ package enum NetworkCommand {
     change("revoke", "revoke permissions", like: "client.key", keys) { own, _ in
       .revoke(try own.publicKeys)
     },
-    change(
-      "approve", "approve a change that another operator began", like: "a16663616e63656ca0",
-      [
-        .operand(
-          \.word, .text("CHANGE"), isRequired: true, "the text that the first command printed")
-      ]
-    ) { own, _ in
-      if let change = try? CBOR.decode(NetworkChange.self, from: Hex.decode(own.word ?? "") ?? []) {
-        return change
-      }
-      throw Diagnostic("CHANGE isn't a change", remedy: "copy it from the first operator's output")
-    },
   ]
 
-  private static func client(_ options: ClientOptions) throws -> ApplicationClient<NoApplication> {
+  static func client(_ options: ClientOptions, mayLackKey: Bool) throws -> ApplicationClient<
+    NoApplication
+  > {
     var options = options
-    options.key = options.key ?? options.cluster.map { "\($0)/admin.key" }
+    if let file = options.cluster.map({ "\($0)/admin.key" }), !mayLackKey || witan_exists(file) {
+      options.key = options.key ?? file
+    }
     return try options.client(of: NoApplication.self)
   }
 
@@ -121,91 +133,43 @@ package enum NetworkCommand {
   ) -> Command {
     let words = example.isEmpty ? name : "\(name) \(example)"
     return .client(
-      name, summary, options: Options(), parameters: parameters,
+      name, summary, options: Options(),
+      parameters: parameters + [
+        .option(
+          "prepare", \.file, .file,
+          "sign nothing, and write the change to this new file for witan network sign")
+      ],
       examples: [
         Example("witan network --cluster net \(words)", "in a cluster on this machine"),
         Example(
-          "witan network --cluster net --key my.key \(words)", "with another key"),
+          "witan network --cluster net --key net/r0/key \(words)", "with another key"),
       ]
     ) { own, options, output in
-      guard options.key != nil || options.cluster != nil else {
+      guard own.file != nil || options.key != nil || options.cluster != nil else {
         throw Diagnostic(
           "--key is missing", remedy: "give the key file of an administrator or a member")
       }
-      let client = try client(options)
+      let client = try client(options, mayLackKey: own.file != nil)
       let change = try make(own, options.wait { try await client.governance() })
-      let approval = try options.wait { try await client.approve(change) }
-      if case .refused(let reason) = approval {
-        throw Diagnostic("the change is refused: \(reason)", remedy: "see witan network show")
+      if let file = own.file {
+        try OfflineCommands.prepare(change, in: file, with: client, options, output)
+      } else {
+        try show(options.wait { try await client.approve(change) }, of: change, to: output)
       }
-      let text = Hex.encode(try CBOR.encode(change))
-      output.show([
-        Fact("change", .string("\(change)"), "change"),
-        Fact(
-          "adopted", .bool(approval == .adopted), "result",
-          approval == .adopted
-            ? "adopted" : "needs further approvals: \(output.program) network approve \(text)"),
-        Fact("text", .string(text)),
-      ])
       return .success
     }
   }
 
-  private static let show: Command = .client(
-    "show", "print the members, parameters and pending changes", options: Options(),
-    parameters: [.flag("wait", \.waits, "first wait until no change is pending")],
-    examples: [
-      Example("witan network --cluster net show", "prints them as a table"),
-      Example("witan network --cluster net show --json", "prints them as JSON"),
-    ]
-  ) { own, options, output in
-    let client = try client(options)
-    let end = SystemClock.uptime + options.timeout
-    var governance = try options.wait { try await client.governance() }
-    while own.waits, governance.pending != nil || governance.hasChanged, SystemClock.uptime < end {
-      governance = try options.wait {
-        try await Task.sleep(for: .milliseconds(250))
-        return try await client.governance()
-      }
+  static func show(_ approval: Approval, of change: NetworkChange, to output: Output) throws {
+    if case .refused(let reason) = approval {
+      throw Diagnostic("the change is refused: \(reason)", remedy: "see witan network show")
     }
-    func list(_ key: String, _ title: String, _ members: [Member]) -> [Fact] {
-      let records = members.map { member -> JSON in
-        [
-          "replica": .count(member.id.rawValue), "power": .unsigned(member.power.rawValue),
-          "key": .string(member.key.hex),
-        ]
-      }
-      return [Fact(key, .array(records))]
-        + members.map { .text("\(title) \($0.id)", "\($0.key.hex), power \($0.power)") }
-    }
-    var facts = list("members", "member", governance.members.members)
-    facts.append(Fact("administrators", .array(governance.administrators.map { .string($0.hex) })))
-    facts += governance.administrators.map { .text("administrator", $0.hex) }
-    facts.append(Fact("restricted", .bool(governance.isRestricted), "restricted"))
-    for field in Parameters.fields {
-      let now = field.get(governance.parameters)
-      let next = field.get(governance.pending?.parameters ?? governance.parameters)
-      let text = field.text(now) + (next == now ? "" : ", next \(field.text(next))")
-      facts.append(Fact(field.name, .unsigned(now), field.name, text))
-    }
-    facts += list("nextMembers", "next member", governance.pending?.members ?? [])
-    facts += governance.approvers.map { .text("open approval of", $0.hex) }
-    let awaited = governance.awaited.map { "\($0.id)" }
-    let progress =
-      awaited.isEmpty
-      ? "at block \(governance.plannedEnd)" : "waits for \(awaited.listed(by: "and"))"
-    facts.append(
+    output.show([
+      Fact("change", .string(change.words()), "change"),
       Fact(
-        "pending", .bool(governance.pending != nil), "pending change",
-        governance.pending == nil ? "none" : progress))
-    if governance.isMigrationAborted {
-      facts.append(
-        Fact(
-          "aborted", .bool(true), "migration",
-          "aborted: the earlier revision applies; see the nodes' logs", .bad))
-    }
-    output.show(facts)
-    if governance.isMigrationAborted { return .bad }
-    return own.waits && governance.pending != nil ? .environment : .success
+        "adopted", .bool(approval == .adopted), "result",
+        approval == .adopted
+          ? "adopted" : "needs further approvals: the others give the same command"),
+    ])
   }
 }

@@ -1,7 +1,8 @@
 import Witan
 import WitanText
 
-/// A program's own options for a new network. With them it gets all commands for nodes, networks and clients.
+/// A program's own options for a new network. With them it gets all commands for nodes, networks
+/// and clients.
 package protocol NetworkOptions: Sendable {
   /// The first one is the default.
   static var applications: [any NodeApplication.Type] { get }
@@ -40,11 +41,12 @@ extension NetworkOptions {
     "client --cluster \(cluster.path.quotedPath) status"
   }
 
-  package static func commands(addingToClient own: [Command] = [], theorem: ReceiptTheorem? = nil)
-    -> [Command]
-  {
+  package static func commands(
+    addingToClient own: [Command] = [], theorem: ReceiptTheorem? = nil
+  ) -> [Command] {
     [
-      KeygenCommand.command, NetworkCommand.command(creatingWith: GenesisCommand<Self>.command),
+      KeygenCommand.command,
+      NetworkCommand.command(of: applications, creatingWith: GenesisCommand<Self>.command),
       NodeCommand.command(of: applications), ClusterCommand<Self>.command,
       ClientCommand.command(of: applications, adding: own, theorem: theorem),
     ]

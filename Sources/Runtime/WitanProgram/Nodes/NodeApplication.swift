@@ -11,10 +11,14 @@ package protocol NodeApplication: SendableMetatype {
   /// The voting power of each first member.
   static var power: VotingPower { get }
   static var hooks: ServiceHooks<App> { get }
-  /// Whether it has a single table, whose keys and values are text. `client` then needs no table's name, and no JSON.
+  /// Whether it has a single table, whose keys and values are text. `client` then needs no table's
+  /// name, and no JSON.
   static var isPlainText: Bool { get }
 
   static func application(of genesis: Genesis) throws -> App
+
+  /// The meaning of the application's data in a genesis, for a founder to check.
+  static func founding(of genesis: Genesis) throws -> JSON
 
   static func agent(for configuration: NodeConfiguration) throws -> (any NodeAgent)?
 }
@@ -27,24 +31,35 @@ extension NodeApplication {
 
   package static func agent(for configuration: NodeConfiguration) -> (any NodeAgent)? { nil }
 
+  package static func founding(of genesis: Genesis) -> JSON { [:] }
+
   /// A first state that can execute blocks without a node.
   static func firstState(of genesis: Genesis) throws -> Deployment {
     try Deployment(application(of: genesis), revision: Int(genesis.parameters.revision))
   }
 
   /// Runs a node until the task is cancelled.
-  package static func run(_ configuration: NodeConfiguration, serving http: ServiceConfiguration?)
-    async throws
-  {
+  package static func run(
+    _ configuration: NodeConfiguration, serving http: ServiceConfiguration?,
+    gateway: (address: Address, rate: Int?)? = nil
+  ) async throws {
     var configuration = configuration
     configuration.agent = try agent(for: configuration)
+    configuration.formerApplication = { try firstState(of: $0) }
     let application = try application(of: configuration.genesis)
     // Buffers are reused under load, but the memory of a burst of frames isn't kept for ever.
     FreedMemory.keep()
     let trimming = Task { try await FreedMemory.giveBackRegularly() }
     defer { trimming.cancel() }
-    guard let http else { return try await Node(application, configuration).run() }
-    try await NodeService(application, configuration, http, hooks: hooks).run()
+    let service = try http.map { try NodeService(application, configuration, $0, hooks: hooks) }
+    let node = try service?.node ?? Node(application, configuration)
+    try await withThrowingDiscardingTaskGroup { group in
+      group.addTask { if let service { try await service.run() } else { try await node.run() } }
+      guard let (address, rate) = gateway else { return }
+      let gateway =
+        rate.map { Gateway(to: node, at: address, rate: $0) } ?? Gateway(to: node, at: address)
+      group.addTask { try await gateway.run() }
+    }
   }
 }
 

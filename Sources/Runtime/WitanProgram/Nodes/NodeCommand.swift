@@ -13,6 +13,9 @@ package enum NodeCommand {
     var listen: Address?
     var advertise: Address?
     var peers: [Peer]?
+    var follow: [Peer]?
+    var gateway: Address?
+    var gatewayRate: Int?
     var replica: UInt32?
     var checkpoint: String?
     var log: LogLevel?
@@ -37,6 +40,7 @@ package enum NodeCommand {
         "advertise", \.advertise, .address,
         "address at which others reach this node (default: --listen)"),
       .option("peers", \.peers, .peers, "some other replicas; the rest is found through them"),
+      .option("follow", \.follow, .peers, "the nodes that feed this one while it isn't a member"),
       .option(
         "replica", \.replica, .integer(0...UInt32.max),
         "the replica's number (default: that of the genesis' member with its key)"),
@@ -52,14 +56,20 @@ package enum NodeCommand {
       .option(
         "log", \.log, .oneOf(placeholder: "LEVEL"),
         "the least important messages to print (default: info)"),
+      .option(
+        "gateway", \.gateway, .portOrAddress,
+        "public HTTP address for signed requests and proofs of public rows (default: none)"),
+      .option(
+        "gateway-rate", \.gatewayRate, .integer(1...1_000_000_000),
+        "its cost per second and machine; a call costs at least 50 (default: 10000)"),
     ] + ServiceOptions.parameters(default: "none").map { $0.lifted(into: \.service) }
 
   package static func command(of applications: [any NodeApplication.Type]) -> Command {
     Command(
       "node", .run, "set up, run and check a replica on this machine",
       examples: [
-        Example("witan node init --data data", "creates the data folder for a new key"),
-        Example("witan node run --config r0/config", "runs a node"),
+        Example("witan node init --data new", "creates the data folder for a new key"),
+        Example("witan node run --config config", "runs a node"),
       ],
       subcommands: [
         initialise, serve(of: applications), DoctorCommand.command, RecoveryCommands.inspect,
@@ -80,7 +90,7 @@ package enum NodeCommand {
     parameters: parameters.filter { $0.syntax.name == "data" } + [config],
     examples: [
       Example("witan node init --data data", "creates the folder"),
-      Example("witan node init --config r4/config", "creates the one that the file names"),
+      Example("witan node init --config config", "creates the one that the file names"),
     ]
   ) { given, output in
     let folder = try need(given.completed().data, "data")
@@ -93,7 +103,7 @@ package enum NodeCommand {
     Command(
       "run", .run, "run a replica until it is interrupted",
       discussion: [
-        "Each option can also be a variable of the environment, like "
+        "Each option up to --http-rate can also be a variable of the environment, like "
           + "WITAN_LISTEN, or a line of the --config file, like listen 127.0.0.1:7600. Options come first, "
           + "then the environment, then the file.",
         "Before the first run, create the data folder with witan node init.",
@@ -107,12 +117,12 @@ package enum NodeCommand {
         .flag("print-config", \.printsConfig, "print the settings and their sources, and exit"),
       ],
       examples: [
-        Example("witan node run --config r0/config", "runs a node of a cluster"),
+        Example("witan node run --config config", "runs a node of a cluster"),
         Example(
-          "witan node run --config r0/config --http 8600",
+          "witan node run --config config --http 8600",
           "also serves JSON-RPC, metrics and the dashboard"),
         Example(
-          "WITAN_LOG=debug witan node run --config r0/config --print-config",
+          "WITAN_LOG=debug witan node run --config config --print-config",
           "shows where each setting comes from"),
       ]
     ) { given, output in
@@ -137,7 +147,10 @@ package enum NodeCommand {
       witan_ignore_broken_pipes()
       let http = try options.service.http.map(options.service.configuration)
       let application = try applications.find(for: configuration.genesis)
-      try signals.run { [configuration] in try await application.run(configuration, serving: http) }
+      let gateway = options.gateway.map { (address: $0, rate: options.gatewayRate) }
+      try signals.run { [configuration] in
+        try await application.run(configuration, serving: http, gateway: gateway)
+      }
       return .success
     }
   }
@@ -156,6 +169,7 @@ package enum NodeCommand {
       folder: try need(options.data, "data"), listeningAt: try need(options.listen, "listen"),
       peers: options.peers?.addresses ?? [:])
     configuration.identity = options.replica.map { ReplicaID($0) }
+    configuration.sources = options.follow?.addresses ?? [:]
     configuration.advertisedAddress = options.advertise
     configuration.solverLibrary = options.solver
     configuration.checkpoint = try options.checkpoint.map { try TrustedCheckpoint(file: $0) }

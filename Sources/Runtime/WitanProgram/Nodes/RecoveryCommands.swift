@@ -46,15 +46,25 @@ enum RecoveryCommands {
       ])
       return .success
     }
+    let networks = [options.folder ?? "", other].compactMap { DataFolder($0).genesis }
+    let isOneNetwork = networks.first == networks.last
+    if !isOneNetwork {
+      output.warning(
+        "the folders belong to different networks, so their latest certified states are compared")
+    }
     guard options.folder != other,
-      let difference = try StateDifference(source, DataFolder(other).remains(isComplete: false))
+      let difference = try StateDifference(
+        source, DataFolder(other).remains(isComplete: false), ofOneNetwork: isOneNetwork)
     else {
+      guard isOneNetwork else {
+        throw Diagnostic("one folder has no certified state", remedy: "give another one")
+      }
       output.show([
         Fact("differ", .bool(false), "states differ", "not at any checkpoint that both have")
       ])
       return .success
     }
-    if difference.key.isEmpty {
+    if difference.key.isEmpty, isOneNetwork {
       output.warning("the rows are equal, but one program has made writes that the other hasn't")
     }
     let range = RowRange(start: difference.key, end: difference.key)
@@ -93,7 +103,7 @@ enum RecoveryCommands {
     ],
     examples: [
       Example("witan node backup net/r0/data backup", "backs up a node of a cluster"),
-      Example("witan node backup data backups/monday", "backs up another node"),
+      Example("witan node backup net/r1/data monday", "backs up another node"),
     ]
   ) { options, output in
     let sequence = try DataFolder(options.folder ?? "").backUp(to: options.out ?? "")
@@ -110,8 +120,8 @@ enum RecoveryCommands {
       discussion: [
         "Stop all nodes first, and give every data folder and backup that is left. They aren't changed. Without "
           + "--out and --data, it only prints which blocks it would keep, and which are lost.",
-        "One member starts with the new data folder, and the others with empty ones from witan node init. All nodes "
-          + "and clients need the new genesis. Never start the old network again.",
+        "The same sources and options give the same successor. Each operator runs this once, and they compare its digest. "
+          + "All nodes and clients need the new genesis. Never start the old network again.",
       ], options: Options(),
       parameters: [
         .operands(\.folders, .text("SOURCE", .files), atLeastOne: true, "data folders and backups"),
@@ -126,12 +136,13 @@ enum RecoveryCommands {
         .flag(
           "certified-only", \.isCertifiedOnly, "drop the blocks after the last certified state"),
         .option("out", \.out, .file, "new file for the successor's genesis"),
-        .option("data", \.data, .text("DIR", .files), "new data folder for one of its members"),
+        .option("data", \.data, .text("DIR", .files), "new data folder for your node"),
       ],
       examples: [
-        Example("witan node recover --genesis genesis data backup", "prints what can be kept"),
         Example(
-          "witan node recover --genesis genesis data --out genesis2 --data data2",
+          "witan node recover --genesis net/genesis net/r1/data backup", "prints what can be kept"),
+        Example(
+          "witan node recover --genesis net/genesis backup --out genesis2 --data data2",
           "creates the successor"),
       ]
     ) { options, output in
@@ -141,19 +152,10 @@ enum RecoveryCommands {
       }
       let genesis = try Genesis(file: path)
       let folders = Set(options.folders).sorted()
-      var succession: Succession
-      do {
-        succession = try Succession(
-          of: genesis, from: options.checkpoint.map { try TrustedCheckpoint(file: $0) },
-          sources: folders.map { try DataFolder($0).remains() })
-      } catch Succession.Failure.conflict(let first, let second) {
-        throw Diagnostic(
-          "it has another history than \(folders[first].quotedPath)",
-          remedy: "leave out the one that you trust less", in: folders[second])
-      } catch Succession.Failure.unverifiable(let index) {
-        throw Diagnostic(
-          "its blocks can't be verified",
-          remedy: "give the --genesis and --trust of its node, or leave it out", in: folders[index])
+      var succession = try readSuccession(of: genesis, from: folders, options)
+      for folder in folders where (try? DataFolder(folder).journal("journal"))?.isWhole == false {
+        output.warning(
+          "the journal in \(folder.quotedPath) is damaged, and may lack its last blocks")
       }
       guard succession.lastKept > 0 else {
         throw Diagnostic(
@@ -161,17 +163,7 @@ enum RecoveryCommands {
           remedy: "check --genesis and --trust, or add a backup")
       }
       if options.isCertifiedOnly { succession.blocks = [] }
-      let (kept, known) = (succession.lastKept, succession.lastKnown)
-      var facts = [
-        Fact(
-          "checkpoint", .unsigned(succession.checkpoint?.sequence.rawValue ?? 0), "certified state"),
-        Fact("kept", .unsigned(kept.rawValue), "keeps", "all blocks up to \(kept)"),
-        Fact(
-          "lost", .unsigned(known.distance(after: kept)), "loses",
-          (known > kept ? "blocks \(kept.next) to \(known), and " : "")
-            + "any later block that only other nodes had",
-          known > kept ? .bad : nil),
-      ]
+      var facts = blockFacts(of: succession)
       var members = succession.members
       if let out = options.out, let data = options.data {
         if let running = folders.first(where: { DataFolder($0).isInUse }) {
@@ -192,10 +184,45 @@ enum RecoveryCommands {
     }
   }
 
-  /// A key of `kept` keeps its number. The others take over those of the dropped members, and then further ones.
-  private static func members(with keys: [PublicKey], power: VotingPower, keeping kept: [Member])
-    -> [Member]
-  {
+  private static func readSuccession(
+    of genesis: Genesis, from folders: [String], _ options: Options
+  ) throws -> Succession {
+    do {
+      return try Succession(
+        of: genesis, from: options.checkpoint.map { try TrustedCheckpoint(file: $0) },
+        sources: folders.map { try DataFolder($0).remains() })
+    } catch Succession.Failure.conflict(let first, let second) {
+      throw Diagnostic(
+        "it has another history than \(folders[first].quotedPath)",
+        remedy: "leave out the one that you trust less", in: folders[second])
+    } catch Succession.Failure.unverifiable(let index) {
+      throw Diagnostic(
+        "its blocks can't be verified",
+        remedy: "give the --genesis and --trust of its node, or leave it out", in: folders[index])
+    }
+  }
+
+  /// The blocks that a succession keeps and loses.
+  private static func blockFacts(of succession: Succession) -> [Fact] {
+    let kept = succession.lastKept
+    let known = succession.lastKnown
+    return [
+      Fact(
+        "checkpoint", .unsigned(succession.checkpoint?.sequence.rawValue ?? 0), "certified state"),
+      Fact("kept", .unsigned(kept.rawValue), "keeps", "all blocks up to \(kept)"),
+      Fact(
+        "lost", .unsigned(known.distance(after: kept)), "loses",
+        (known > kept ? "blocks \(kept.next) to \(known), and " : "")
+          + "any later block that only other nodes had",
+        known > kept ? .bad : nil),
+    ]
+  }
+
+  /// A key of `kept` keeps its number. The others take over those of the dropped members, and then
+  /// further ones.
+  private static func members(
+    with keys: [PublicKey], power: VotingPower, keeping kept: [Member]
+  ) -> [Member] {
     let staying = kept.filter { keys.contains($0.key) }
     let further = (0..<UInt32(keys.count + kept.count)).map { ReplicaID($0) }
     var free =
@@ -221,7 +248,8 @@ enum RecoveryCommands {
       succession.blocks = []
     }
     let application = try kind?.firstState(of: genesis) ?? Deployment(NoApplication())
-    // An application that names the members knows them by their numbers, and may have tied stakes to those.
+    // An application that names the members knows them by their numbers, and may have tied stakes
+    // to those.
     let kept = genesis.parameters.epochLength > 0 ? succession.members : []
     let members = try options.keys.map { texts in
       Self.members(

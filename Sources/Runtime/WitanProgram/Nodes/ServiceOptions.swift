@@ -21,7 +21,8 @@ package struct ServiceOptions: Sendable {
         "address for JSON-RPC and the dashboard; a port alone means 127.0.0.1 (default: \(address))"
       ),
       .option(
-        "token-file", \.tokenFile, .file, "file with the bearer token for calls that change state"),
+        "token-file", \.tokenFile, .file,
+        "file with the bearer token for all but metrics and health"),
       .option(
         "cors", \.origins,
         .list(of: .text("ORIGIN"), count: 1...64, example: "https://example.org"),
@@ -63,7 +64,7 @@ package struct ServiceOptions: Sendable {
 }
 
 extension ValueKind where Value == Address {
-  fileprivate static var portOrAddress: ValueKind {
+  static var portOrAddress: ValueKind {
     var kind = address
     kind.parse = { (text) throws(Diagnostic) in
       try address.parse(text.isWholeNumber ? "127.0.0.1:\(text)" : text)

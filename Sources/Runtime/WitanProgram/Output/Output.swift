@@ -2,9 +2,9 @@ import WitanText
 
 /// The output of a command.
 ///
-/// Text goes to standard output with ``line(_:)`` and ``table(_:indent:limit:)``; with `--json` only
-/// ``record(_:)`` prints. A command calls both and needn't know which is wanted. Progress, notes
-/// and warnings go to standard error.
+/// Text goes to standard output with ``line(_:)`` and ``table(_:indent:limit:)``; with `--json`
+/// only ``record(_:)`` prints. A command calls both and needn't know which is wanted. Progress,
+/// notes and warnings go to standard error.
 package final class Output {
   /// Whether the command runs with `--json`.
   package let printsJSON: Bool

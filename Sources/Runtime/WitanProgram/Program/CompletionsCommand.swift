@@ -34,7 +34,6 @@ package struct CompletionsCommand: Sendable {
       return .success
     }
   }
-
 }
 
 /// The shells with completion scripts. The offer `:files` stands for the names of files.

@@ -8,11 +8,16 @@ package struct Program: Sendable {
   let summary: String
   let version: String
   let commands: [Command]
+  private let preparations: [Preparation]
 
-  package init(name: String, summary: String, version: String, commands: [Command]) {
+  package init(
+    name: String, summary: String, version: String, preparations: [Preparation] = [],
+    commands: [Command]
+  ) {
     self.name = name
     self.summary = summary
     self.version = version
+    self.preparations = preparations
     self.commands = commands
   }
 
@@ -25,7 +30,8 @@ package struct Program: Sendable {
         Example("\(name) help node run", "explains a command"),
         Example("\(name) client --cluster net status --json", "prints JSON instead of text"),
       ],
-      subcommands: commands.map { $0.syntax.below(name).renamed(name) }, isRunnable: true)
+      subcommands: commands.map { $0.syntax.below(name).renamed(name) }, isRunnable: true
+    ).prepared(by: preparations)
   }
 
   /// Runs the call of this process, and exits.

@@ -9,9 +9,11 @@ package struct GivenClaim: Sendable {
   package let name: String
   package let file: ClaimFile
 
-  /// Reads the claims of a file; `-` is standard input. `expected` overrides the expectation in the file.
+  /// Reads the claims of a file; `-` is standard input. `expected` overrides the expectation in the
+  /// file.
   ///
-  /// An invalid script is an invalid claim, not a usage error, and doesn't affect the file's other claims.
+  /// An invalid script is an invalid claim, not a usage error, and doesn't affect the file's other
+  /// claims.
   static func read(
     _ path: String, budget: UInt32, _ expected: Expected? = nil
   ) throws -> [Result<GivenClaim, Unreadable>] {

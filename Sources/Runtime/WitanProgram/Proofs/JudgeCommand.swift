@@ -35,8 +35,12 @@ package enum JudgeCommand {
       .option("jobs", \.jobs, .integer(1...256), "number of processes; default: one per processor"),
     ],
     examples: [
-      Example("witan judge theorem.smt2", "checks that the assertions contradict each other"),
-      Example("witan judge --expect sat puzzle.smt2", "checks that they have a solution"),
+      Example(
+        "witan judge Tests/Examples/Claims/01-even-squares.smt2",
+        "checks that the assertions contradict each other"),
+      Example(
+        "witan judge --expect sat Tests/Examples/Claims/29-send-more-money.smt2",
+        "checks that they have a solution"),
       Example("echo '(assert false)' | witan judge -", "checks a claim from a pipe"),
     ],
     run: run)
@@ -76,9 +80,9 @@ package enum JudgeCommand {
     return measuredRulings.allSatisfy(\.1.ruling.isProved) ? .success : .bad
   }
 
-  private static func facts(_ name: String, _ measuredRuling: MeasuredRuling)
-    -> [Fact]
-  {
+  private static func facts(
+    _ name: String, _ measuredRuling: MeasuredRuling
+  ) -> [Fact] {
     let ruling = measuredRuling.ruling
     let reason = ruling.outcome.reason
     return [
@@ -90,8 +94,8 @@ package enum JudgeCommand {
         "difficulty", .count(ruling.difficulty), "difficulty", ruling.isProved ? nil : ""),
       Fact("resources", .count(ruling.resources)),
       Fact(
-        "wallMillis", .millis(Micros(measuredRuling.wall)), "time",
-        Human.time(Micros(measuredRuling.wall))),
+        "wallMillis", .millis(Micros(measuredRuling.wallTime)), "time",
+        Human.time(Micros(measuredRuling.wallTime))),
       .text("reason", reason.map { String($0.prefix(200)).onOneLine } ?? ""),
     ]
   }

@@ -17,8 +17,6 @@ struct NodeHealth: Sendable {
   struct Inspection: Sendable {
     let members: Membership
     let evidence: [Evidence]
-    var peers: [(peer: ReplicaID, standing: StatusBody.Standing)] = []
-    var convicted: [ReplicaID] = []
     var split: StateSplit?
     var brokenInvariant: String?
     var isMigrationAborted = false
@@ -76,10 +74,12 @@ struct NodeHealth: Sendable {
     if !isResponsive { return "the replica doesn't run" }
     if let fault = inspection.brokenInvariant { return "the replica has stopped: \(fault)" }
     if status.isDiskFull { return "the disk is full" }
+    if status.isFollower { return missingFeed ?? missingState }
     if status.isRejoining { return "the replica lost its journal, and doesn't vote yet" }
     if status.isDiskHanging { return "the disk doesn't complete a write" }
     if !status.hasSeat { return "the replica isn't a voting member, or has another key" }
-    return missingState ?? inspection.split?.description ?? missingQuorum ?? stall
+    return missingState ?? inspection.split?.description ?? wrongClock(of: status.replica)
+      ?? missingQuorum ?? stall
   }
 
   var alerts: [Alert] {
@@ -104,6 +104,11 @@ struct NodeHealth: Sendable {
       Alert(
         name: "stuck_application", rule: "The execution of a block has taken five seconds.",
         problem: stuck),
+      Alert(
+        name: "wrong_clock",
+        rule: "A member's clock differs from the others by more than 2.5 seconds.",
+        problem: inspection.members.members.lazy.compactMap { wrongClock(of: $0.id) }.first),
+      Alert(name: "no_feed", rule: "No source answers this follower.", problem: missingFeed),
       Alert(name: "flood", rule: RecentSenders.floodRule, problem: senders.flood),
       Alert(name: "no_state", rule: "The state is damaged or outdated.", problem: missingState),
       Alert(name: "no_solver", rule: "The node can't judge claims.", problem: status.solverProblem),
@@ -129,39 +134,35 @@ struct NodeHealth: Sendable {
     return "requests wait, and no block was executed for \(Human.time(now - progressed))"
   }
 
-  /// `voting`, `rejoining`, `lacking state` or `missing`.
-  private func standing(of member: ReplicaID) -> String {
-    guard member != status.replica else {
-      return status.votes
-        ? "voting"
-        : status.isRejoining ? "rejoining" : status.lacksState ? "lacking state" : "missing"
-    }
-    let reported = inspection.peers.first { $0.peer == member && status.connected.contains(member) }
-    return reported?.standing.words ?? "missing"
+  private var missingFeed: String? {
+    status.isFollower && status.source == nil ? NodeStatus.lackOfFeed : nil
   }
 
-  private var voting: [ReplicaID] {
-    inspection.members.members.map(\.id).filter { standing(of: $0) == "voting" }
+  private func standing(of member: ReplicaID) -> NetworkHealth.Standing {
+    status.health?.standing(of: member) ?? .missing
   }
 
-  /// The number of further members that may fail, or nil without a quorum. Convicted members have failed already.
-  var toleratedFailures: Int? {
-    guard inspection.members.toleratedFailures(among: voting) != nil else { return nil }
-    return inspection.members.toleratedFailures(
-      among: voting.filter { !inspection.convicted.contains($0) }) ?? 0
+  private func wrongClock(of member: ReplicaID?) -> String? {
+    member.flatMap { standing(of: $0) == .wrongClock ? status.health?.problem(of: $0) : nil }
+  }
+
+  var toleratedFailures: Int? { status.health?.toleratedFailures }
+
+  var headline: String {
+    status.health?.headline ?? status.source.map { "follows \($0) at block \(status.executed)" }
+      ?? (status.isFollower ? "has no feed" : "is starting")
   }
 
   var json: JSON {
-    let members = JSON.list(inspection.members.members.map(\.id)) {
+    let members = JSON.list(status.health?.members.members.map(\.id) ?? []) {
       [
-        "replica": .count($0.rawValue), "standing": .string(standing(of: $0)),
+        "replica": .count($0.rawValue), "standing": .string(standing(of: $0).rawValue),
         "sinceMillis": .millis(changed[$0] ?? now),
-        "convicted": .bool(inspection.convicted.contains($0)),
+        "convicted": .bool(status.health?.convicted.contains($0) ?? false),
       ]
     }
     return [
-      "headline": .string(Human.tolerance(toleratedFailures)),
-      "tolerated": .optional(toleratedFailures, JSON.count),
+      "headline": .string(headline), "tolerated": .optional(toleratedFailures, JSON.count),
       "responsive": .bool(isResponsive), "members": members,
     ]
   }
@@ -169,11 +170,8 @@ struct NodeHealth: Sendable {
   private var missingQuorum: String? { toleratedFailures == nil ? absence : nil }
 
   private var absence: String? {
-    let voting = Set(voting)
-    let absent = inspection.members.members.filter { $0.power > 0 && !voting.contains($0.id) }
-    guard !absent.isEmpty else { return nil }
-    let names = absent.prefix(16).map { "\($0.id)" }.listed(by: "and")
-    return "\(Human.tolerance(toleratedFailures)); no votes of \(names)"
+    guard let problems = status.health?.problems, !problems.isEmpty else { return nil }
+    return "\(headline): \(problems.prefix(16).joined(separator: "; "))"
   }
 
   private var conviction: String? {
@@ -186,12 +184,5 @@ struct NodeHealth: Sendable {
     if status.isDiskFull { return "the disk is full" }
     guard let disk, disk.free < max(1 << 30, disk.total / 20) else { return nil }
     return "only \(Human.bytes(disk.free)) of \(Human.bytes(disk.total)) are free"
-  }
-}
-
-extension Human {
-  /// The headline of a network's health.
-  package static func tolerance(_ failures: Int?) -> String {
-    failures.map { "tolerates \($0) more failure\($0 == 1 ? "" : "s")" } ?? "has no quorum"
   }
 }

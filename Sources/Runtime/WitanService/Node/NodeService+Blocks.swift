@@ -64,7 +64,7 @@ extension NodeService {
         "view": .unsigned(certificate.view.rawValue),
         "signers": .list(block.signers) { .count($0.rawValue) },
         "certificate": .hex(certificate.encoded),
-        "certifiedBlock": .hex(CertifiedBlock(block.decision, lineage: lineage).encoded),
+        "certifiedBlock": .hex(CertifiedBlock(block.decision, lineage: Array(lineage)).encoded),
       ]
     }
   }
@@ -72,7 +72,7 @@ extension NodeService {
   private var sendTransaction: RPCMethod {
     RPCMethod(
       "node_sendTransaction", "Passes a signed transaction to all members, and returns its digest.",
-      [.init("transaction", .encoded, "the encoded request")], returns: .digest, needsToken: true
+      [.init("transaction", .encoded, "the encoded request")], returns: .digest
     ) { [self] arguments in
       let verifier = try inspect { $0.verifier }
       let verified: Verified<Request>

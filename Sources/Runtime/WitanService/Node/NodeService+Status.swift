@@ -18,7 +18,7 @@ extension NodeService {
       "The further failures that the network tolerates, and each member's standing.",
       returns: [
         "headline": .text, "tolerated": .optional(.count), "responsive": .flag, "members": [member],
-      ]
+      ], needsToken: false
     ) { [self] _ in health.json }
   }
 
@@ -52,11 +52,13 @@ extension NodeService {
       "executed": .count, "stable": .count, "connected": [.count], "waitingRequests": .count,
       "votes": .flag, "executedRequests": .count, "fetchedBytes": .count, "viewChanges": .count,
       "migration": .optional(.count), "solverProblem": .optional(.text), "journalWrites": .count,
-      "journalMillis": .number, "stuckBlock": .optional(.count),
+      "journalMillis": .number, "stuckBlock": .optional(.count), "unheard": [.count],
+      "convicted": [.count], "clockOffsetMillis": .number, "follows": .flag,
+      "source": .optional(.count),
     ]
     return RPCMethod(
       "node_getStatus", "The network, the view, the leader and the last block.", returns: result,
-      cost: .low
+      cost: .low, needsToken: false
     ) { [node] _ in .object(constants.members + node.status.json.members) }
   }
 
@@ -112,7 +114,7 @@ extension NodeService {
     return RPCMethod(
       "node_getMetrics", "The counters of /metrics, and a sample for each recent second.",
       [.init("seconds", .integer(0...300), default: 60, "number of samples")],
-      returns: ["counters": .any, "samples": [sample]]
+      returns: ["counters": .any, "samples": [sample]], needsToken: false
     ) { [self] arguments in
       let status = node.status
       let samples = history { Array($0.samples.suffix(arguments.count("seconds"))) }
@@ -126,7 +128,8 @@ extension NodeService {
   private var getAlerts: RPCMethod {
     RPCMethod(
       "node_getAlerts", "All alerts, with the problem of those that fire.",
-      returns: [["name": .text, "rule": .text, "firing": .flag, "problem": .optional(.text)]]
+      returns: [["name": .text, "rule": .text, "firing": .flag, "problem": .optional(.text)]],
+      needsToken: false
     ) { [self] _ in
       .list(health.alerts) { alert in
         [

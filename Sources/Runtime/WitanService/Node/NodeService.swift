@@ -107,15 +107,9 @@ public final class NodeService<App: ReplicatedApplication>: Sendable {
     guard node.status.migration == nil else { return }
     let found = node.inspect { host in
       let replica = host.replica
-      // A member whose key was replaced is trusted again.
-      let convicted = replica.gatheredEvidence.filter { proof in
-        let key = host.verifier.members(of: proof.epoch)?.members.first { $0.id == proof.culprit }?
-          .key
-        return replica.currentMembers.members.contains { $0.key == key }
-      }
       let inspection = NodeHealth.Inspection(
         members: replica.currentMembers, evidence: replica.gatheredEvidence,
-        peers: replica.peerStandings, convicted: convicted.map(\.culprit), split: replica.split,
+        split: replica.split,
         brokenInvariant: replica.brokenInvariant,
         isMigrationAborted: host.governance.isMigrationAborted, accounts: host.accounts)
       return (inspection, needsState ? host.application : nil)
@@ -146,7 +140,7 @@ public final class NodeService<App: ReplicatedApplication>: Sendable {
       Service.Route("GET", "/readyz", cost: .low) { [self] _ in
         let health = health
         return (node.status.migrationText ?? health.obstacle).map { .text($0, status: 503) }
-          ?? .text(Human.tolerance(health.toleratedFailures))
+          ?? .text(health.headline)
       },
     ]
   }
@@ -188,7 +182,6 @@ public final class NodeService<App: ReplicatedApplication>: Sendable {
 }
 
 extension NodeService {
-
   /// Reads the node's latest state for a JSON-RPC method. All tables can be read.
   public func read<Value>(_ body: (Snapshot) throws -> Value) throws -> Value {
     if let value = try node.readBlocking(body) { return value }

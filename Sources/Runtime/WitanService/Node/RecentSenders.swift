@@ -53,7 +53,8 @@ struct RecentSenders: Sendable {
 }
 
 extension WorkAccount.Owner {
-  /// A replica's ID, an IPv4 address, or an IPv6 network. A machine's number has the bytes of its address.
+  /// A replica's ID, an IPv4 address, or an IPv6 network. A machine's number has the bytes of its
+  /// address.
   var name: String {
     switch self {
     case .replica(let id): return "\(id)"

@@ -30,7 +30,7 @@ public struct RPCClient: Sendable, CustomStringConvertible {
 
   public var description: String { "http://\(address)\(path == "/" ? "" : path)" }
 
-  /// Throws a `RPCFailure` if the server returns one, and a `Diagnostic` without an answer.
+  /// Throws the server's `RPCFailure`, or a `Diagnostic` if there is no valid answer.
   package func call(_ method: String, _ parameters: JSON = []) throws -> JSON {
     let body: JSON = ["jsonrpc": "2.0", "id": 1, "method": .string(method), "params": parameters]
     let text = try post(body.text)

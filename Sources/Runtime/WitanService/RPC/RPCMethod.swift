@@ -43,13 +43,14 @@ public struct RPCMethod: Sendable {
   let summary: String
   let parameters: [Parameter]
   let cost: Cost
-  package var needsToken: Bool
+  let needsToken: Bool
   /// May throw a `RPCFailure`, or a `Diagnostic` about the parameters.
   private let handler: @Sendable (Arguments) throws -> JSON
 
+  /// With `needsToken: false`, everyone who reaches the port can call the method.
   public init(
     _ name: String, _ summary: String, _ parameters: [Parameter] = [], returns result: Schema,
-    cost: Cost = .medium, needsToken: Bool = false,
+    cost: Cost = .medium, needsToken: Bool = true,
     _ handler: @escaping @Sendable (Arguments) throws -> JSON
   ) {
     self.name = name

@@ -2,7 +2,8 @@ import Witan
 import WitanText
 
 extension JSON {
-  /// The inverse of `JSON(encoding:)`. It refuses anything that the type doesn't read, and the error names the field.
+  /// The inverse of `JSON(encoding:)`. It refuses anything that the type doesn't read, and the
+  /// error names the field.
   ///
   /// `name` stands for the whole value in errors.
   public func decode<Value: Decodable>(_ type: Value.Type, named name: String = "the value") throws
@@ -22,7 +23,8 @@ private final class ValueDecoder: Decoder, SingleValueDecodingContainer {
   private let whole: String
   /// By the name of a member, or the number of an element.
   private var parts: [String: ValueDecoder] = [:]
-  /// The names that the type knows, and whether it has listed the given ones, as an enumeration does.
+  /// The names that the type knows, and whether it has listed the given ones, as an enumeration
+  /// does.
   private var names: [String] = []
   private var isChoice = false
 
@@ -156,9 +158,9 @@ private final class ValueDecoder: Decoder, SingleValueDecodingContainer {
       try part(key).decode(type)
     }
 
-    func nestedContainer<Inner>(keyedBy type: Inner.Type, forKey key: Key) throws
-      -> KeyedDecodingContainer<Inner>
-    {
+    func nestedContainer<Inner>(
+      keyedBy type: Inner.Type, forKey key: Key
+    ) throws -> KeyedDecodingContainer<Inner> {
       try part(key).container(keyedBy: type)
     }
 

@@ -3,8 +3,9 @@ import WitanText
 extension JSON {
   /// A value of an application, in the form that `JSON(schemaOf:)` describes.
   ///
-  /// A structure is an object, and a case of an enumeration is an object with one member. Bytes and keys are
-  /// hexadecimal, a `Timestamp` counts microseconds since 1970, and a `Duration` counts seconds.
+  /// A structure is an object, and a case of an enumeration is an object with one member. Bytes and
+  /// keys are hexadecimal, a `Timestamp` counts microseconds since 1970, and a `Duration` counts
+  /// seconds.
   public init(encoding value: some Encodable) throws {
     let encoder = ValueEncoder()
     try encoder.encode(value)
@@ -81,9 +82,9 @@ private final class ValueEncoder: Encoder, SingleValueEncodingContainer {
       try object.add(key.stringValue).encode(value)
     }
 
-    func nestedContainer<Inner>(keyedBy type: Inner.Type, forKey key: Key)
-      -> KeyedEncodingContainer<Inner>
-    {
+    func nestedContainer<Inner>(
+      keyedBy type: Inner.Type, forKey key: Key
+    ) -> KeyedEncodingContainer<Inner> {
       superEncoder(forKey: key).container(keyedBy: type)
     }
 

@@ -4,7 +4,8 @@ import WitanText
 extension JSON {
   /// The JSON Schema of an application's commands, derived from their `Codable` type.
   ///
-  /// Its `$defs` also have the `reply`, `failure`, `event`, `query` and `answer`, and a `row of NAME` for each table.
+  /// Its `$defs` also have the `reply`, `failure`, `event`, `query` and `answer`, and a
+  /// `row of NAME` for each table.
   public init<App: ReplicatedApplication>(schemaOf _: App.Type) {
     let builder = SchemaBuilder()
     let roles: [(name: String, type: any Decodable.Type)] = [
@@ -44,8 +45,8 @@ extension JSON {
 
 /// Learns the form of types by watching them decode.
 ///
-/// A type asks for its next field only when it has got a value for the previous one. So the builder also finds a
-/// *sample* of each type.
+/// A type asks for its next field only when it has got a value for the previous one. So the builder
+/// also finds a *sample* of each type.
 final class SchemaBuilder {
   /// The types that contain themselves. All others are written out where they occur.
   private(set) var definitions: [JSON.Member] = []
@@ -107,9 +108,9 @@ final class SchemaBuilder {
     ]
   }
 
-  private func probe<Value: Decodable>(_ type: Value.Type, choice: Int, attempt: Int = 0)
-    -> SchemaProbe
-  {
+  private func probe<Value: Decodable>(
+    _ type: Value.Type, choice: Int, attempt: Int = 0
+  ) -> SchemaProbe {
     let decoder = SchemaProbe(for: self, choice: choice, attempt: attempt)
     if let sample = try? Value(from: decoder) {
       samples[ObjectIdentifier(type)] = sample

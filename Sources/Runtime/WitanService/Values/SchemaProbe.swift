@@ -28,7 +28,8 @@ final class SchemaProbe: Decoder, SingleValueDecodingContainer {
     self.attempt = attempt
   }
 
-  /// The type has refused a sample. The schema then allows any value for the fields that it didn't come to.
+  /// The type has refused a sample. The schema then allows any value for the fields that it didn't
+  /// come to.
   func markIncomplete() {
     isComplete = false
     parts.last?.probe.markIncomplete()
@@ -122,9 +123,9 @@ final class SchemaProbe: Decoder, SingleValueDecodingContainer {
       contains(key) ? try? decode(type, forKey: key) : nil
     }
 
-    func nestedContainer<Inner>(keyedBy type: Inner.Type, forKey key: Key)
-      -> KeyedDecodingContainer<Inner>
-    {
+    func nestedContainer<Inner>(
+      keyedBy type: Inner.Type, forKey key: Key
+    ) -> KeyedDecodingContainer<Inner> {
       part(key).container(keyedBy: type)
     }
 

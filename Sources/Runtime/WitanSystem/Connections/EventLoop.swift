@@ -55,8 +55,8 @@ package final class EventLoop: @unchecked Sendable {
     if isFirst { witan_poller_wake(poller) }
   }
 
-  /// Runs work on the calling thread if the loop has nothing to do, which saves waking its thread. Returns
-  /// whether it did.
+  /// Runs work on the calling thread if the loop has nothing to do, which saves waking its thread.
+  /// Returns whether it did.
   package func performIfIdle(_ work: () -> Void) -> Bool {
     turn.withLockIfAvailable { isRunning in
       guard isRunning, submissions.withLock(\.work.isEmpty) else { return false }

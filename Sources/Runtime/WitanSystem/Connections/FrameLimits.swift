@@ -1,6 +1,7 @@
 import Witan
 
-/// The sizes beyond which a node has no use for a frame. They follow from the members and the parameters.
+/// The sizes beyond which a node has no use for a frame. They follow from the members and the
+/// parameters.
 public struct FrameLimits: Hashable, Sendable {
   /// The longest valid frame of a client.
   public private(set) var clientFrameBytes: Int

@@ -98,7 +98,7 @@ struct FrameQueue {
         guard room >= 4 else { break }
         withUnsafeBytes(of: UInt32(frame.count).littleEndian) { buffer.append(contentsOf: $0) }
         taken = 4
-        room = room - 4
+        room -= 4
       }
       let part = min(room, frame.count + 4 - taken)
       buffer.append(contentsOf: frame[taken - 4..<taken - 4 + part])

@@ -32,18 +32,24 @@ package final class MemberConnections {
   private var dialers: [Route: Dialer] = [:]
   /// Limits the frames and TLS records on each route: many tiny ones would delay those of others.
   private var allowances: [Route: Allowance] = [:]
-  /// A client's only use of a fallback: it asks for the changes of members, which are certified.
+  /// A client's only use of a fallback: it asks for the changes of members and for addresses, which
+  /// are signed.
   package var lineage: (question: () -> [UInt8], receive: ([UInt8]) -> Void)?
   /// The limits for the connections between a node and other members.
   package var limits: FrameLimits? {
     didSet { for (route, connection) in open { limit(connection, for: route.purpose) } }
   }
-  /// Nil unless it runs.
+  /// Whether this node has sources. It then dials members only while it is one of them.
+  package var follows = false
+  /// The addresses of an earlier run, as an answer. Some may be those of members that this run
+  /// doesn't know yet.
+  package var remembered: [UInt8] = []
+  /// Nil before `start` and after `stop`.
   private var deliver: ((TransportEvent) -> Void)?
 
   /// The maximum size of an answer to a client, with the members of some epochs.
   private static let answerBytes = 16 << 20
-  private static let allowance = Allowance(burst: 16_384, perSecond: 65_536)
+  static let allowance = Allowance(burst: 16_384, perSecond: 65_536)
   /// The time after which a dialled fallback ends: the member may be at another of its addresses.
   private static let fallbackTime: Micros = .seconds(10)
 
@@ -63,6 +69,7 @@ package final class MemberConnections {
 
   package func start(_ deliver: @escaping (TransportEvent) -> Void) {
     self.deliver = deliver
+    _ = book.receive(remembered)
     dial()
     askForAddresses(round: 0)
   }
@@ -91,7 +98,8 @@ package final class MemberConnections {
     return true
   }
 
-  /// All members that a replica knows may have left. Its questions for their successors then go to another peer.
+  /// All members that a replica knows may have left. Its questions for their successors then go to
+  /// another peer.
   private func askGuide(_ frame: [UInt8], insteadOf replica: ReplicaID) -> Bool {
     guard identity != nil, MemberKeys.Standing.unknown.allowsSending(Self.kind(of: frame)) else {
       return false
@@ -112,6 +120,12 @@ package final class MemberConnections {
     frame.dropFirst().first.flatMap { StatementKind(rawValue: $0) }
   }
 
+  func isConnected(to replica: ReplicaID) -> Bool {
+    open[Route(replica: replica, purpose: .votes, rank: .regular)] != nil
+  }
+
+  var isMember: Bool { keys.members.contains { $0.id == identity } }
+
   package func admit(_ next: [Member]) {
     guard next != keys.members else { return }
     var admitted = keys
@@ -129,6 +143,7 @@ package final class MemberConnections {
     // A replaced key may have run up a debt.
     allowances = [:]
     book.admit(next.map(\.key))
+    _ = book.receive(remembered)
     for (route, connection) in open where route.purpose != .bulk && lacksAddresses {
       connections.send(book.question, over: connection)
     }
@@ -146,7 +161,7 @@ package final class MemberConnections {
   }
 
   private func stopDiallingOthers() {
-    for route in dialers.keys where keys.key(of: route.replica) == nil {
+    for route in dialers.keys where keys.key(of: route.replica) == nil || follows && !isMember {
       dialers.removeValue(forKey: route)?.stop()
     }
   }
@@ -193,7 +208,7 @@ package final class MemberConnections {
 
   /// Dials the members that have an address and no connection.
   private func dial() {
-    guard deliver != nil else { return }
+    guard deliver != nil, !follows || isMember else { return }
     // The only addresses may be those of members that this side doesn't know yet.
     let guides = open.isEmpty ? Array(configured.keys) : []
     for id in keys.members.map(\.id) + guides where id != identity {
@@ -205,7 +220,8 @@ package final class MemberConnections {
   }
 
   private func dialer(for route: Route) -> Dialer {
-    let (id, purpose) = (route.replica, route.purpose)
+    let id = route.replica
+    let purpose = route.purpose
     return Dialer(connections, on: loop, after: isPreferred(over: id) ? 0 : Dialer.firstPause) {
       [unowned self] in
       addresses(of: id)
@@ -250,6 +266,7 @@ package final class MemberConnections {
         openedFallback(connection, on: route)
       }
     case .frame(let frame) where identity == nil && route.rank != .regular:
+      guard !receiveAddresses(frame, from: connection) else { return }
       if connection.addressFrames.take(at: SystemClock.uptime) { lineage?.receive(frame) }
     case .frame(let frame):
       guard standing.allowsReceiving(Self.kind(of: frame)) else { return }
@@ -272,8 +289,8 @@ package final class MemberConnections {
     }
   }
 
-  /// Counts a frame again that the node had no room for, several times. The debt stays far below that at
-  /// which a connection ends: the member may be correct, and this node slow.
+  /// Counts a frame again that the node had no room for, several times. The debt stays far below
+  /// that at which a connection ends: the member may be correct, and this node slow.
   package func slowDown(_ replica: ReplicaID, after bytes: Int) {
     let now = SystemClock.uptime
     let pieces = min(16 * (1 + bytes >> 11), 8_192)
@@ -322,7 +339,11 @@ package final class MemberConnections {
       connections.close(earlier, failure)
     }
     guard route.rank == .dialledFallback else { return }
-    if let lineage { connections.send(lineage.question(), over: connection) }
+    if let lineage {
+      for question in [lineage.question(), book.question] {
+        connections.send(question, over: connection)
+      }
+    }
     loop.after(Self.fallbackTime) { [weak self] in
       guard let self, open[route] === connection else { return }
       connections.close(connection, failure)

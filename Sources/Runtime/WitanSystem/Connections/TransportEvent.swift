@@ -4,7 +4,8 @@ import Witan
 public enum TransportEvent: Sendable {
   /// A frame, with the replica or connection that was authenticated as its source.
   case frame([UInt8], from: Inbox<[UInt8]>.Source)
-  /// A client has connected from the machine with this number. All clients of a machine share its account.
+  /// A client has connected from the machine with this number. All clients of a machine share its
+  /// account.
   case clientJoined(UInt64, machine: UInt64)
   /// The connection of a client has ended.
   case clientLeft(UInt64)

@@ -2,7 +2,6 @@ import CWitanSystem
 import WitanText
 
 extension Diagnostic {
-
   /// A file that has another writer.
   package init(busy file: String) {
     self.init(

@@ -25,9 +25,9 @@ package final class File {
   }
 
   /// The error of the last system call.
-  package static func failure(_ step: String, _ path: String, _ code: Int32 = witan_errno())
-    -> any Error
-  {
+  package static func failure(
+    _ step: String, _ path: String, _ code: Int32 = witan_errno()
+  ) -> any Error {
     let text = "can't \(step) \(path.quotedPath): \(String(cString: witan_strerror(code)))"
     // A full disk is waited for, but a failed sync is never repeated.
     if code == WITAN_ENOSPC || code == WITAN_EDQUOT, step != "sync" { return DiskFull(text) }
@@ -66,9 +66,9 @@ package final class File {
   }
 
   /// Writes a new file, and gives it its name only when it is complete.
-  package static func replace(_ path: String, in folder: String, _ write: (File) throws -> Void)
-    throws
-  {
+  package static func replace(
+    _ path: String, in folder: String, _ write: (File) throws -> Void
+  ) throws {
     let unfinished = path + ".new"
     let file = try File(unfinished, WITAN_O_RDWR | WITAN_O_CREAT | WITAN_O_TRUNC)
     do {

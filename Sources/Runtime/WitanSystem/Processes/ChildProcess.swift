@@ -10,8 +10,8 @@ package final class ChildProcess {
   /// Under this name, `witan` ends when its parent does.
   package static let dependent = "witan-run"
 
-  /// Runs this program unless another `executable` is given. Everything that it prints is appended to
-  /// `log`, unless there is another file for its standard `output`.
+  /// Runs this program unless another `executable` is given. Everything that it prints is appended
+  /// to `log`, unless there is another file for its standard `output`.
   package init(
     _ arguments: [String], executable: String? = nil, name: String? = nil,
     environment: [String]? = nil, log: String,

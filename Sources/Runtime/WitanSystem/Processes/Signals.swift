@@ -11,8 +11,8 @@ package struct Signals {
   /// Waits for the next signal.
   package mutating func next() -> Int32 { witan_next_signal() }
 
-  /// Runs an operation until it ends, or until a signal cancels it. A second signal ends the process
-  /// at once.
+  /// Runs an operation until it ends, or until a signal cancels it. A second signal ends the
+  /// process at once.
   package mutating func run<Value: Sendable>(
     _ body: @escaping @Sendable () async throws -> Value
   ) throws -> Value {

@@ -1,7 +1,7 @@
 /// The handshake message in which a peer presents its certificates.
 ///
-/// OpenSSL parses all of them before anything checks who the peer is, and a crafted elliptic-curve key takes it
-/// half a second. So it only gets messages of the one form that members send.
+/// OpenSSL parses all of them before anything checks who the peer is, and a crafted elliptic-curve
+/// key takes it half a second. So it only gets messages of the one form that members send.
 enum CertificateMessage {
   /// The types of this message, and of its compressed form.
   static let types: [UInt8] = [11, 25]
@@ -12,11 +12,13 @@ enum CertificateMessage {
     0x30, 0x2A, 0x30, 0x05, 0x06, 0x03, 0x2B, 0x65, 0x70, 0x03, 0x21, 0x00,
   ]
 
-  /// Whether a message has no certificate, or one small certificate with an Ed25519 key (RFC 8446 §4.4.2).
+  /// Whether a message has no certificate, or one small certificate with an Ed25519 key (RFC 8446
+  /// §4.4.2).
   static func isHarmless(_ message: [UInt8]) -> Bool {
     if message == [11, 0, 0, 4, 0, 0, 0, 0] { return true }
     func length(_ count: Int) -> [UInt8] { [0, UInt8(count >> 8), UInt8(count & 0xFF)] }
-    // The type and length, an empty context, the lengths of the list and the certificate, and no extensions.
+    // The type and length, an empty context, the lengths of the list and the certificate, and no
+    // extensions.
     let size = message.count - 13
     guard (0...certificateLimit).contains(size), message.suffix(2) == [0, 0],
       message.starts(with: [11] + length(size + 9) + [0] + length(size + 5) + length(size))
@@ -25,7 +27,8 @@ enum CertificateMessage {
     var rest = message[11..<11 + size]
     // Enter the certificate and its signed part.
     guard removeHeader(from: &rest) != nil, removeHeader(from: &rest) != nil else { return false }
-    // The key follows the optional version, the serial number, the algorithm, the issuer, the validity and the subject.
+    // The key follows the optional version, the serial number, the algorithm, the issuer, the
+    // validity and the subject.
     for _ in 0..<(rest.first == 0xA0 ? 6 : 5) {
       guard let count = removeHeader(from: &rest) else { return false }
       rest = rest.dropFirst(count)
@@ -33,7 +36,8 @@ enum CertificateMessage {
     return rest.starts(with: ed25519)
   }
 
-  /// Removes the tag and the length of a DER value, and returns the length. Nil for long tags and indefinite lengths.
+  /// Removes the tag and the length of a DER value, and returns the length. Nil for long tags and
+  /// indefinite lengths.
   private static func removeHeader(from bytes: inout ArraySlice<UInt8>) -> Int? {
     guard let tag = bytes.popFirst(), tag & 0x1F != 0x1F, let first = bytes.popFirst() else {
       return nil

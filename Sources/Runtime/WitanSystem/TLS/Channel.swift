@@ -33,8 +33,8 @@ package final class Channel {
   package private(set) var peer: PublicKey?
   /// Whether the handshake is over.
   package private(set) var isOpen = false
-  /// The bytes that the handshake may still take. In records of one byte, the longest that TLS allows
-  /// would take a tenth of a second.
+  /// The bytes that the handshake may still take. In records of one byte, the longest that TLS
+  /// allows would take a tenth of a second.
   private var handshakeBytes = 8 << 10
   private var reader = FrameReader(limit: 0)
   private var queue: FrameQueue
@@ -47,7 +47,8 @@ package final class Channel {
 
   /// The number of bytes that are sealed together.
   private static let batch = 64 << 10
-  /// OpenSSL's buffers never shrink. A node replaces those of a client once they have had more bytes than this.
+  /// OpenSSL's buffers never shrink. A node replaces those of a client once they have had more
+  /// bytes than this.
   private static let keptBuffer = 2 << 10
   /// A key update, like any message of TLS itself, costs as much as a thousand records.
   private static let bytesPerKeyUpdate = 16 << 20
@@ -88,7 +89,7 @@ package final class Channel {
   package func receive(_ bytes: UnsafeRawBufferPointer) throws(ConnectionFailure) -> [[UInt8]] {
     ERR_clear_error()
     records = 0
-    credit = credit + bytes.count
+    credit += bytes.count
     let first = isOpen ? 0 : min(bytes.count, handshakeBytes)
     if !isOpen {
       BIO_write(input, bytes.baseAddress, Int32(first))
@@ -147,7 +148,8 @@ package final class Channel {
     set { queue.limit = newValue }
   }
 
-  /// Longer frames are skipped. A replica that is behind may get some under parameters that it doesn't know yet.
+  /// Longer frames are skipped. A replica that is behind may get some under parameters that it
+  /// doesn't know yet.
   package var keptFrameBytes: Int {
     get { reader.keptLength }
     set { reader.keptLength = newValue }
@@ -197,8 +199,8 @@ package final class Channel {
 
   /// Called by OpenSSL with each handshake message, in its own buffer, before it parses that.
   ///
-  /// This callback has no way to end a handshake. So a message that could be expensive is overwritten with one whose
-  /// lengths don't add up, which OpenSSL then refuses at once.
+  /// This callback has no way to end a handshake. So a message that could be expensive is
+  /// overwritten with one whose lengths don't add up, which OpenSSL then refuses at once.
   static func screen(_ message: UnsafeMutableRawBufferPointer) {
     guard let type = message.first, CertificateMessage.types.contains(type),
       !CertificateMessage.isHarmless(Array(message))

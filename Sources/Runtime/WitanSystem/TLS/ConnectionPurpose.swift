@@ -7,11 +7,14 @@ package enum ConnectionPurpose: String, CaseIterable, Sendable {
   case votes
   case bulk
   case client
+  /// From a follower to one of its sources.
+  case feed
 
   /// The bytes that may wait to be sent, unless ``FrameLimits`` are given.
   package var queueLimit: Int {
     switch self {
     case .votes: 8 << 20
+    case .feed: 512 << 10
     case .bulk: 64 << 20
     case .client: 4 << 20
     }

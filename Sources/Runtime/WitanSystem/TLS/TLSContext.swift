@@ -11,7 +11,8 @@ package final class TLSContext: @unchecked Sendable {
   /// Clients need no secret key. A member proves its identity with the key that signs its votes:
   /// what TLS signs starts with 64 spaces, and so can't pass for a vote.
   package init(chain: Digest, secret: Ed25519.SecretKey?) throws(Diagnostic) {
-    // Otherwise OpenSSL frees its tables when the process exits, while other threads still use them.
+    // Otherwise OpenSSL frees its tables when the process exits, while other threads still use
+    // them.
     OPENSSL_init_ssl(UInt64(OPENSSL_INIT_NO_ATEXIT), nil)
     guard let pointer = SSL_CTX_new(TLS_method()) else { throw Self.failure("a TLS context") }
     self.pointer = pointer

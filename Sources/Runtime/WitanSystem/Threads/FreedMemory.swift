@@ -6,8 +6,9 @@ public enum FreedMemory {
   /// Returns all freed memory to the kernel.
   public static func giveBack() { witan_trim_memory() }
 
-  /// Gives memory back soon after the process has grown, and otherwise once a minute, until the task is
-  /// cancelled. All allocations wait meanwhile, for some milliseconds even if there is nothing to return.
+  /// Gives memory back soon after the process has grown, and otherwise once a minute, until the
+  /// task is cancelled. All allocations wait meanwhile, for some milliseconds even if there is
+  /// nothing to return.
   public static func giveBackRegularly() async throws {
     var mapped = 0
     var due = ContinuousClock.now
@@ -21,7 +22,7 @@ public enum FreedMemory {
     }
   }
 
-  /// Keeps freed memory in the process until ``giveBack()``, so that the kernel doesn't map and zero
-  /// each large buffer again.
+  /// Keeps freed memory in the process until ``giveBack()``, so that the kernel doesn't map and
+  /// zero each large buffer again.
   public static func keep() { witan_keep_freed_memory(false) }
 }

@@ -15,7 +15,8 @@ package struct SystemThread: Sendable {
   /// The number of threads that can run at the same time.
   package static var processors: Int { max(1, witan_processors()) }
 
-  /// Untouched pages of the stack cost nothing. Tools such as `top` show the name, which may have 15 bytes.
+  /// Untouched pages of the stack cost nothing. Tools such as `top` show the name, which may have
+  /// 15 bytes.
   package init(
     named name: String? = nil, stackBytes: Int = 16 << 20, _ body: @escaping @Sendable () -> Void
   ) throws(Diagnostic) {

@@ -2,8 +2,8 @@ import Witan
 import WitanEvents
 import WitanText
 
-/// The tables of a database of events. `Documentation/Reference/Files.md` describes them. Increase `version` with every
-/// change.
+/// The tables of a database of events. `Documentation/Studies/Experiments.md` describes them.
+/// Increase `version` with every change.
 enum EventSchema {
   /// "WTNE", the application ID by which `file` and Witan recognise the database.
   static let applicationID: Int64 = 0x5754_4e45
@@ -55,9 +55,9 @@ enum EventSchema {
 
   /// Columns: `id, time_us, kind, slot, actor, subject, value, detail, extra`.
   static func event(_ row: SQLite.Row, of database: SQLite) throws(Diagnostic) -> Event {
-    func number<Number: FixedWidthInteger>(_ column: Int32, or nothing: Number) throws(Diagnostic)
-      -> Number
-    {
+    func number<Number: FixedWidthInteger>(
+      _ column: Int32, or nothing: Number
+    ) throws(Diagnostic) -> Number {
       if row.isEmpty(column) { return nothing }
       if let value = row.whole(column).flatMap(Number.init(exactly:)) { return value }
       let name = ["slot", "actor", "subject", "value", "detail", "extra"][Int(column) - 3]

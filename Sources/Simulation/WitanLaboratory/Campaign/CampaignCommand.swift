@@ -120,7 +120,7 @@ package enum CampaignCommand {
           "witan campaign search liveness --replicas 7 --for 10m",
           "finds how long two of seven members can delay a request"),
         Example(
-          "witan campaign search throughput --scenario own.scenario --count 500",
+          "witan campaign search throughput --scenario run.scenario --count 500",
           "finds the share of the throughput that faulty members can cost"),
       ]
     ) { options, output in
@@ -138,7 +138,8 @@ package enum CampaignCommand {
     ],
     examples: [
       Example("witan campaign merge night-*.jsonl", "merges the results of several machines"),
-      Example("witan campaign merge night.jsonl --json | jq .reached", "prints the reached states"),
+      Example(
+        "witan campaign merge night-*.jsonl --json | jq .reached", "prints the reached states"),
     ]
   ) { files, output in
     let parts = try ResultJournal<CampaignSummary>.readParts(files)

@@ -46,7 +46,9 @@ struct CampaignReport {
     func fact(_ title: String, _ violations: UInt64, _ style: TextStyle) -> Fact {
       violations == 0
         ? .text(title, "yes", .good)
-        : .text(title, "no: violated in \(Human.count(violations)) scenarios", style)
+        : .text(
+          title, "no: violated in \(Human.count(violations)) scenario\(violations == 1 ? "" : "s")",
+          style)
     }
     var facts: [Fact] = [
       .text("scenarios", "\(Human.count(summary.scenarios))\(speed ?? "")"),

@@ -48,7 +48,8 @@ struct ResultJournal<Results: JournalledResults> {
 
   /// The first line.
   static func heading(of results: Results) -> JSON {
-    let (index, count) = (results.shard.index, results.shard.count)
+    let index = results.shard.index
+    let count = results.shard.count
     let shard: JSON = ["shard": .unsigned(index), "shards": .unsigned(count)]
     return .object(results.subject.members + shard.members)
   }

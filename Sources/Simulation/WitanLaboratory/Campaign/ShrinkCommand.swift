@@ -29,10 +29,10 @@ struct ShrinkCommand: Sendable {
       ],
       examples: [
         Example(
-          "witan campaign shrink found.scenario --out small.scenario",
+          "witan campaign shrink fork.scenario --out small.scenario",
           "writes the smallest scenario"),
         Example(
-          "witan campaign shrink found.scenario --json | jq -r .scenario",
+          "witan campaign shrink fork.scenario --json | jq -r .scenario",
           "prints only the scenario"),
       ]
     ) { options, output in
@@ -70,8 +70,9 @@ struct ShrinkCommand: Sendable {
     }
   }
 
-  private func report(_ shrinker: ScenarioShrinker, of scenario: Scenario, _ output: Output) throws
-  {
+  private func report(
+    _ shrinker: ScenarioShrinker, of scenario: Scenario, _ output: Output
+  ) throws {
     var best = shrinker.best
     let violation = try Trial(of: best).violations.first { $0.kind == shrinker.kind }
     let detail = violation.map { "\($0)" } ?? ""

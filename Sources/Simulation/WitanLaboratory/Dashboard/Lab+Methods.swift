@@ -14,7 +14,6 @@ extension Lab {
     var offer = Service.Offer()
     offer.methods = [checkScenario] + runMethods + eventMethods + methods
     // Even reading a run can take seconds, which strangers must not cause.
-    for index in offer.methods.indices { offer.methods[index].needsToken = true }
     offer.methods.append(getSettings(adding: settings))
     offer.routes = [export, upload]
     return offer
@@ -117,9 +116,9 @@ extension Lab {
     ]
   }
 
-  private func plan(_ arguments: RPCMethod.Arguments, in folder: String) throws
-    -> LabRun.Plan
-  {
+  private func plan(
+    _ arguments: RPCMethod.Arguments, in folder: String
+  ) throws -> LabRun.Plan {
     let model = arguments.text("model")
     if let simulator = laboratory.simulators.first(where: { $0.name == model }) {
       return try simulator.plan(arguments["settings"])

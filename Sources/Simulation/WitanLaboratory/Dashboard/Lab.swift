@@ -54,9 +54,9 @@ package final class Lab: Sendable {
 
   /// Starts a run. `prepare` receives its folder, and returns its plan and any existing events.
   @discardableResult
-  package func start(_ prepare: (String) throws -> (plan: LabRun.Plan, events: String?)) throws
-    -> LabRun
-  {
+  package func start(
+    _ prepare: (String) throws -> (plan: LabRun.Plan, events: String?)
+  ) throws -> LabRun {
     let old = runs.dropLast(Self.limit.kept - 1)
     // The operator's own file stays.
     for run in old where run.id > 1 || !run.plan.arguments.isEmpty { delete(run) }

@@ -3,8 +3,8 @@ import WitanText
 
 /// The dashboard's controls for a simulator.
 extension Simulator {
-  /// Options that name files are left out, since they would come from a browser. The dashboard has its
-  /// own presets.
+  /// Options that name files are left out, since they would come from a browser. The dashboard has
+  /// its own presets.
   private var offered: [Parameter<Options>] {
     let offered = parameters.filter {
       $0.syntax.takesValue && $0.syntax.candidates != .files && $0.syntax.name != "preset"

@@ -99,7 +99,6 @@ package enum ExperimentCommand {
       return report.exitCode
     }
   }
-
 }
 
 extension ExperimentResults {

@@ -112,9 +112,9 @@ struct ExperimentFile {
       at: known.map { position(in: path, text, at: $0) } ?? Diagnostic.Location(file: path))
   }
 
-  private static func position(in path: String, _ text: String, at offset: Int)
-    -> Diagnostic.Location
-  {
+  private static func position(
+    in path: String, _ text: String, at offset: Int
+  ) -> Diagnostic.Location {
     let before = String(decoding: text.utf8.prefix(offset), as: UTF8.self)
     let lines = before.split(separator: "\n", omittingEmptySubsequences: false)
     return Diagnostic.Location(file: path, line: lines.count, column: (lines.last?.count ?? 0) + 1)

@@ -56,9 +56,9 @@ package enum ReportCommand {
     return file.page(of: ExperimentSummary(file.experiment, record.results))
   }
 
-  private static func events(_ path: String, _ output: Output, in laboratory: Laboratory) throws
-    -> String
-  {
+  private static func events(
+    _ path: String, _ output: Output, in laboratory: Laboratory
+  ) throws -> String {
     let reader = try EventReader(path: path)
     let first = try reader.next()
     return try page(of: laboratory.report(for: first), path, reader, first, output)

@@ -27,8 +27,9 @@ extension Simulator {
     return try task(options, seed: experiment.seed(of: run), of: experiment)
   }
 
-  private func apply(_ settings: [Experiment.Setting], to options: inout Options) throws(Diagnostic)
-  {
+  private func apply(
+    _ settings: [Experiment.Setting], to options: inout Options
+  ) throws(Diagnostic) {
     // These options write files, or the experiment sets them itself.
     let refused = ["seed", "events", "trace", "save-scenario"]
     let known = parameters.filter { !refused.contains($0.syntax.name) }

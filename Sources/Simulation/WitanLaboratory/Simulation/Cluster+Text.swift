@@ -9,7 +9,6 @@ extension Scenario {
 }
 
 extension Cluster {
-
   /// The voting power as a number of replicas, or as a weight if the replicas' weights differ.
   func text(of power: VotingPower, roundedUp: Bool = false) -> String {
     let powers = Set(genesis.members.members.map(\.power.rawValue))

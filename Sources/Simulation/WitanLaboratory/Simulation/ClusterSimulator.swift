@@ -24,9 +24,9 @@ struct ClusterSimulator: Simulator {
     try ScenarioRequest(options, in: laboratory).scenario.blocks
   }
 
-  func task(_ options: SimulateOptions, seed: UInt64, of experiment: Experiment) throws -> () throws
-    -> RunFigures
-  {
+  func task(
+    _ options: SimulateOptions, seed: UInt64, of experiment: Experiment
+  ) throws -> () throws -> RunFigures {
     var scenario = try ScenarioRequest(options, in: laboratory).scenario
     scenario.seed = seed
     return {

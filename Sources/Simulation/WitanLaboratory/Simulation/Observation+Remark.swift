@@ -63,6 +63,15 @@ extension Message {
         sealed.body.certificate.map { "checkpoint #\($0.sequence)" } ?? "epoch changes"
       case .chunk(let sealed): "\(sealed.body.pages.count) pages of the state"
       case .evidence(let sealed): "against \(sealed.body.culprit)"
+      case .feed(let sealed):
+        switch sealed.body.content {
+        case .subscribe(let subscription): "asks for the blocks after #\(subscription.received)"
+        case .fetch(let query): "asks for \(query.pages.count) pages of the state"
+        case .decision(let decision): "block #\(decision.sequence)"
+        case .progress: "the source's progress"
+        case .offer: "offers a state"
+        case .chunk(let chunk): "\(chunk.pages.count) pages of the state"
+        }
       case .request(let request): "number \(request.number), forwarded"
       case .prepare, .commit, .checkpoint, .fetchBlock, .proved, .fetchViewChanges: ""
       }

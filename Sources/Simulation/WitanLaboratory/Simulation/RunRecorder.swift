@@ -61,5 +61,4 @@ struct RunRecorder {
     if book != nil { for event in events { book?.record(event) } }
     recorder?.removeAll()
   }
-
 }

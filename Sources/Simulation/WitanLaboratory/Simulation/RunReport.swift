@@ -56,7 +56,7 @@ struct RunReport {
     let cluster = run.cluster
     let statistics = cluster.statistics
     let adversaries = scenario.adversaries.grouped(by: \.adversary).map(\.name)
-    let (online, informed) = cluster.following(run.decided)
+    let (online, informed) = cluster.listening(run.decided)
     return [
       Fact("seed", .unsigned(scenario.seed)),
       Fact("replicas", .count(scenario.replicas), "replicas", replicas),
@@ -88,13 +88,17 @@ struct RunReport {
           })),
     ] + timing + [
       Fact(
-        "gossiped", .unsigned(cluster.gossiped), scenario.followers > 0 ? "gossip" : nil,
+        "gossiped", .unsigned(cluster.gossiped), scenario.listeners > 0 ? "gossip" : nil,
         "\(Human.count(cluster.gossiped)) messages forwarded"),
       Fact(
-        "followers", .count(scenario.followers), scenario.followers > 0 ? "followers" : nil,
-        "\(Human.count(online)) of \(Human.count(scenario.followers)) online, "
+        "listeners", .count(scenario.listeners), scenario.listeners > 0 ? "listeners" : nil,
+        "\(Human.count(online)) of \(Human.count(scenario.listeners)) online, "
           + "\(Human.count(informed)) have block \(run.decided)"),
-      Fact("following", .count(informed)),
+      Fact("listening", .count(informed)),
+      Fact(
+        "followers", .count(scenario.followers), scenario.followers > 0 ? "followers" : nil,
+        "\(Human.count(scenario.followers)), which have executed block \(cluster.followedByAll ?? 0) so far"
+      ),
       Fact("virtualMillis", .millis(cluster.now), "virtual time", Human.time(cluster.now)),
       Fact(
         "wallMillis", .number(wallMillis), "wall time", Human.time(nanoseconds: wallMillis * 1e6)),
@@ -175,7 +179,8 @@ struct RunReport {
     guard !outcome.isLive, !isInterrupted else { return [] }
     var sentences: [String] = []
     if case .tooManyFaulty(let power, let bound) = outcome.noProgressReason {
-      let (faulty, tolerated) = (run.cluster.text(of: power), run.cluster.text(of: bound))
+      let faulty = run.cluster.text(of: power)
+      let tolerated = run.cluster.text(of: bound)
       sentences.append(
         "Progress isn't guaranteed (faulty replicas: \(faulty), tolerated: \(tolerated)).")
     }
@@ -222,8 +227,8 @@ struct RunReport {
     var bytes = statistics.bytes
     for (kind, traffic) in traffic {
       row(kind.name, traffic.messages, traffic.bytes)
-      count = count - traffic.messages
-      bytes = bytes - traffic.bytes
+      count -= traffic.messages
+      bytes -= traffic.bytes
     }
     if count > 0 { row("forwarded requests", count, bytes) }
     row("total", statistics.messages, statistics.bytes, .strong)

@@ -35,7 +35,8 @@ struct RunReporter {
       }, unless: output.isInterrupted)
     log.finish()
     if case .tooManyFaulty(let power, let bound) = run.noProgressReason {
-      let (faulty, tolerated) = (run.cluster.text(of: power), run.cluster.text(of: bound))
+      let faulty = run.cluster.text(of: power)
+      let tolerated = run.cluster.text(of: bound)
       output.warning(
         "safety and liveness aren't guaranteed (faulty replicas: \(faulty), tolerated: \(tolerated))"
       )

@@ -29,9 +29,9 @@ extension TraceEntry {
 
   // MARK: Messages
 
-  private static func ofMessage(_ event: Event, _ name: (NodeID) -> String, _ remark: String?)
-    -> Self?
-  {
+  private static func ofMessage(
+    _ event: Event, _ name: (NodeID) -> String, _ remark: String?
+  ) -> Self? {
     switch event.content {
     case .messageSent(let message, let receiver):
       return Self(event, message, mark: "→ \(receiver == .noNode ? "all" : name(receiver))", remark)
@@ -69,7 +69,7 @@ extension TraceEntry {
       view = message.view
       sequence = message.sequence ?? 0
     case .proved: digest = message.digest.digits
-    case .manifest, .evidence, .reply, .answer: break
+    case .manifest, .evidence, .feed, .reply, .answer: break
     case nil:
       digest = message.digest.digits
       self.detail = detail ?? "forwarded"
@@ -96,9 +96,9 @@ extension TraceEntry {
     }
   }
 
-  private func about(_ sequence: SequenceNumber, _ block: UInt64? = nil, in view: View? = nil)
-    -> Self
-  {
+  private func about(
+    _ sequence: SequenceNumber, _ block: UInt64? = nil, in view: View? = nil
+  ) -> Self {
     var entry = self
     entry.sequence = sequence
     entry.digest = block?.digits
@@ -138,9 +138,9 @@ extension TraceEntry {
 
   // MARK: Clients and machines
 
-  private static func ofClient(_ event: Event, _ name: (NodeID) -> String, _ remark: String?)
-    -> Self?
-  {
+  private static func ofClient(
+    _ event: Event, _ name: (NodeID) -> String, _ remark: String?
+  ) -> Self? {
     switch event.content {
     case .requestSent(let number, let operations, _):
       Self(event, "→ all", "request", "number \(number), \(operations.counted("operation"))")

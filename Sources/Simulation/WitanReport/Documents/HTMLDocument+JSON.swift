@@ -1,6 +1,7 @@
 import WitanText
 
-/// The parts of a page as data, for the dashboard. Only a chart is markup, and its texts are escaped.
+/// The parts of a page as data, for the dashboard. Only a chart is markup, and its texts are
+/// escaped.
 extension HTMLDocument.Block {
   package var json: JSON {
     switch self {

@@ -40,7 +40,8 @@ package struct Estimate: Hashable, Sendable {
     guard freedom > table.count else { return table[max(freedom, 1) - 1] }
     // For more degrees of freedom, the first terms of the Cornish–Fisher expansion are exact to
     // three digits.
-    let (z, n) = (1.959964, Double(freedom))
+    let z = 1.959964
+    let n = Double(freedom)
     let cube = z * z * z
     return z + (cube + z) / (4 * n) + (5 * cube * z * z + 16 * cube + 3 * z) / (96 * n * n)
   }

@@ -6,9 +6,9 @@ extension Experiment {
   private static let mostRuns = 1_000_000
 
   /// Parses an experiment. `takesWhole` returns whether an option requires an integer.
-  package init(_ file: JSON, defaultSubject: String, takesWhole: @escaping (String) -> Bool)
-    throws(Diagnostic)
-  {
+  package init(
+    _ file: JSON, defaultSubject: String, takesWhole: @escaping (String) -> Bool
+  ) throws(Diagnostic) {
     let reader = ExperimentReader(file: file, takesWhole: takesWhole)
     try reader.checkKeys(
       file, at: [],
@@ -152,7 +152,6 @@ private struct ExperimentReader {
     }
     return arms
   }
-
 }
 
 // MARK: Points

@@ -73,7 +73,7 @@ package struct Interpolation: Hashable, Sendable {
     while !isWhole, from != to, !isFine(), let finer = low.counted(in: places + 1),
       let finest = high.counted(in: places + 1)
     {
-      places = places + 1
+      places += 1
       from = finer
       to = finest
     }
@@ -97,8 +97,8 @@ package struct Interpolation: Hashable, Sendable {
   }
 
   /// The first number in which texts differ, and the unit after it: 20, 200 and `ms` for
-  /// `fixed:20ms` and `fixed:200ms`. Nil unless the texts are numbers, or durations that this number
-  /// tells apart.
+  /// `fixed:20ms` and `fixed:200ms`. Nil unless the texts are numbers, or durations that this
+  /// number tells apart.
   static func axis(of texts: [String]) -> (places: [Double], unit: String)? {
     let numbers = texts.compactMap(Double.init)
     if numbers.count == texts.count { return (numbers, "") }

@@ -30,6 +30,7 @@ extension AdversaryContext {
     case .manifest(let sealed): reseal(sealed).map(Message.manifest)
     case .chunk(let sealed): reseal(sealed).map(Message.chunk)
     case .evidence(let sealed): reseal(sealed).map(Message.evidence)
+    case .feed(let sealed): reseal(sealed).map(Message.feed)
     case .request: nil
     }
   }

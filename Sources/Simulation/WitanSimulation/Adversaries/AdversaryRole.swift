@@ -2,7 +2,7 @@ import Witan
 
 /// A scenario's statement about adversaries: which one, on which machines, when, and towards whom.
 ///
-/// All statements about a machine together are its strategy: see `Documentation/Test/Strategies.md`.
+/// All statements about a machine together are its strategy: see `Documentation/Test/Fuzzing.md`.
 public struct AdversaryRole: Hashable, Sendable {
   /// Victims that change with the state of the protocol.
   public enum Target: String, CaseIterable, Sendable {

@@ -73,9 +73,9 @@ struct Flooder: Adversary {
   }
 
   /// An unsolicited view-change, new-view, decision, manifest or chunk.
-  private static func news(_ kind: StatementKind, _ step: UInt64, _ context: AdversaryContext)
-    -> Message?
-  {
+  private static func news(
+    _ kind: StatementKind, _ step: UInt64, _ context: AdversaryContext
+  ) -> Message? {
     let stable = context.stableCheckpoint
     let base = stable?.sequence ?? 0
     switch kind {
@@ -100,9 +100,9 @@ struct Flooder: Adversary {
   }
 
   /// A vote, query, status or evidence.
-  private static func word(_ kind: StatementKind, _ step: UInt64, _ context: AdversaryContext)
-    -> Message?
-  {
+  private static func word(
+    _ kind: StatementKind, _ step: UInt64, _ context: AdversaryContext
+  ) -> Message? {
     let sequence = context.executed.advanced(by: step)
     let digest = context.lastBlock.madeUp
     func vote(view: View) -> SignedStatement? {
@@ -130,6 +130,11 @@ struct Flooder: Adversary {
         kind, MissingRequests(indices: [0]), view: context.view, sequence: sequence
       )
       .map(Message.fetchRequests)
+    case .feed:
+      var everything = Feed.Subscription(received: 0, limit: SequenceNumber(.max))
+      everything.isRepeated = true
+      let key = context.members.seat(of: context.id).map { context.members[$0].key } ?? PublicKey()
+      return context.seal(kind, Feed(.subscribe(everything), by: key)).map(Message.feed)
     case .fetchState:
       let query = StateQuery(knownEpoch: 0)
       return context.seal(kind, query).map(Message.fetchState)

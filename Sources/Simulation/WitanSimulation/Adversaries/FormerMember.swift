@@ -3,8 +3,9 @@ import Witan
 /// Follows the protocol while it is a member. After leaving, it certifies a later state and block
 /// with its coalition's old keys.
 ///
-/// The block goes to all replicas: the epoch may have ended before it. A replica that is still in an
-/// earlier epoch, for example because it lost its disk, gets the answer that nothing was executed.
+/// The block goes to all replicas: the epoch may have ended before it. A replica that is still in
+/// an earlier epoch, for example because it lost its disk, gets the answer that nothing was
+/// executed.
 struct FormerMember: Adversary {
   static let name = "former-member"
   private static let period: Micros = .milliseconds(200)

@@ -101,7 +101,8 @@ struct BlockWithholder: Adversary {
 
   /// The same view-change with the certificate among its locks.
   private func demanding(_ viewChange: ViewChange, _ context: AdversaryContext) -> ViewChange {
-    let (base, locks) = (viewChange.statement.sequence, viewChange.body.locks)
+    let base = viewChange.statement.sequence
+    let locks = viewChange.body.locks
     guard let certificate, certificate.epoch == context.epoch, certificate.header.height > base,
       certificate.view < viewChange.statement.view
     else { return viewChange }

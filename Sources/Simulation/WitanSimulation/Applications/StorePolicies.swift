@@ -1,11 +1,13 @@
 import Witan
 
-/// What scenarios add to the shipped store, to reach the parts of the engine that it has no use for.
+/// What scenarios add to the shipped store, to reach the parts of the engine that it has no use
+/// for.
 package struct StorePolicies: Sendable {
   /// Whether clients need a deposit to write. Initially all clients have one.
   ///
-  /// Replicas check this against their executed states, which may differ: a correct leader can be refused for
-  /// a request that depends on a recent deposit. So correct clients pay the deposit with every write.
+  /// Replicas check this against their executed states, which may differ: a correct leader can be
+  /// refused for a request that depends on a recent deposit. So correct clients pay the deposit
+  /// with every write.
   package var needsDeposit = false
   /// The share of requests that are valid alone, but not with another such request.
   package var exclusive = 0.0
@@ -135,7 +137,8 @@ private struct PolicedStore<Former: ReplicatedApplication, Claim>: ReplicatedApp
 
 extension PolicedStore: ProofPolicy where Claim == ModelClaim {
   func claims(for command: Command) -> [ModelClaim] {
-    // The operators' commands and the last writes of a run must get through, even if solvers differ.
+    // The operators' commands and the last writes of a run must get through, even if solvers
+    // differ.
     if case .put = command, command != .refutable { return [] }
     let claim = ModelClaim(digest: command.encodedDigest, isTrue: command != .refutable)
     return !claim.isTrue || claim.digest.bytes[0] < 64 ? [claim] : []

@@ -64,7 +64,8 @@ extension Cluster.Configuration {
     return try Genesis(
       name: "simulation", members: members, parameters: parameters,
       applicationName: application.settings.name, applicationRoot: application.root,
-      timestamp: Timestamp(origin.time), administrators: administratorKeys)
+      timestamp: Timestamp(origin.time), administrators: administratorKeys,
+      followers: firstFollowers)
   }
 }
 

@@ -10,7 +10,8 @@ extension Run {
     package let outcome: Outcome
     /// The violations, by time.
     package let violations: [Violation]
-    /// The copy, if the first violation came only after the run's end. A recording then continues with it.
+    /// The copy, if the first violation came only after the run's end. A recording then continues
+    /// with it.
     package let continuation: Run?
 
     /// Judges a run after ``Run/complete(_:onDecision:onObservations:)``.
@@ -34,8 +35,9 @@ extension Run {
     package var isLive: Bool { outcome.isLive && violations.allSatisfy(\.kind.isSafety) }
   }
 
-  /// The demands on every run that has come to rest: it makes progress under load, recovers once its lasting
-  /// faults are healed, completes its changes, serves each client once more, and frees its resources.
+  /// The demands on every run that has come to rest: it makes progress under load, recovers once
+  /// its lasting faults are healed, completes its changes, serves each client once more, and frees
+  /// its resources.
   mutating func conclude(
     _ scenario: Scenario, after reason: NoProgressReason?, demandsService: Bool = true
   ) {

@@ -16,7 +16,7 @@ extension ScenarioShrinker {
     let together: [[String]] = [
       ["checkpoint", "window", "epoch"], ["gst", "bound"], ["epoch", "reserve"],
       ["costs", "cores"],
-      ["checkpoint", "window", "epoch", "horizon"], ["followers"] + Scenario.gossipOnly.map(\.name),
+      ["checkpoint", "window", "epoch", "horizon"], ["listeners"] + Scenario.gossipOnly.map(\.name),
     ]
     let single = Scenario.plainSettings.map { [$0.name] }
     var plain = Scenario()
@@ -37,7 +37,7 @@ extension ScenarioShrinker {
       // The second machines of twins have the highest indices, which would shift.
       return []
     }
-    return (0..<scenario.replicas + scenario.reserve).reversed().map(scenario.without)
+    return (0..<scenario.names).reversed().map(scenario.without)
   }
 
   /// Two adversary statements merged into one.
@@ -189,8 +189,9 @@ extension ScenarioShrinker {
 
 extension Scenario {
   /// A copy with one other value.
-  fileprivate func with<Value>(_ path: WritableKeyPath<Scenario, Value>, _ value: Value) -> Scenario
-  {
+  fileprivate func with<Value>(
+    _ path: WritableKeyPath<Scenario, Value>, _ value: Value
+  ) -> Scenario {
     var scenario = self
     scenario[keyPath: path] = value
     return scenario
@@ -202,8 +203,10 @@ extension Scenario {
     if machine < replicas {
       scenario.replicas -= 1
       if weights.indices.contains(machine) { scenario.weights.remove(at: machine) }
-    } else {
+    } else if machine < replicas + reserve {
       scenario.reserve -= 1
+    } else {
+      scenario.followers -= 1
     }
     scenario.adversaries = adversaries.compactMap { role in
       var role = role

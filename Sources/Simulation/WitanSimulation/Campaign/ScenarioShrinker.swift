@@ -18,8 +18,8 @@ public struct ScenarioShrinker {
   public private(set) var best: Scenario
   /// The number of scenarios run.
   public private(set) var attempts = 0
-  /// The maximum number of scenarios to run. A long run counts once for each 100,000 events, because a
-  /// stalled cluster can take a hundred times as long to judge as a healthy one.
+  /// The maximum number of scenarios to run. A long run counts once for each 100,000 events,
+  /// because a stalled cluster can take a hundred times as long to judge as a healthy one.
   public let budget: Int
   /// Whether no simpler candidate was left.
   public private(set) var isFinished = false

@@ -87,7 +87,6 @@ public struct AccountabilityChecker: Checker {
     guard !isKnown, falseVotes.count < Self.memory else { return }
     falseVotes.append(proof)
     convict(culprit, "denounces", observation)
-
   }
 
   /// Audits the disks of the correct machines after a fork.

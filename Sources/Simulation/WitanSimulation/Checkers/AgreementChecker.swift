@@ -63,7 +63,8 @@ public struct AgreementChecker: Checker {
   }
 
   private mutating func executed(_ execution: Execution, _ observation: Observation) {
-    let (sequence, header) = (execution.sequence, execution.header)
+    let sequence = execution.sequence
+    let header = execution.header
     let standing = standings[observation.node]
     if standing.isKnown {
       if sequence != standing.executed.next {
@@ -84,7 +85,8 @@ public struct AgreementChecker: Checker {
   }
 
   private mutating func compare(_ execution: Execution, _ observation: Observation) {
-    let (sequence, header) = (execution.sequence, execution.header)
+    let sequence = execution.sequence
+    let header = execution.header
     guard let known = order[sequence] else {
       return append(execution, observation)
     }
@@ -106,7 +108,8 @@ public struct AgreementChecker: Checker {
   }
 
   private mutating func append(_ execution: Execution, _ observation: Observation) {
-    let (sequence, header) = (execution.sequence, execution.header)
+    let sequence = execution.sequence
+    let header = execution.header
     let before = order[sequence.previous]
     if sequence > context.genesis.firstHeight.next, before == nil {
       findings.add(

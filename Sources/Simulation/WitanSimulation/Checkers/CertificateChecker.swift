@@ -45,7 +45,8 @@ public struct CertificateChecker: Checker {
     guard case .report(let report) = observation.event else { return }
     switch report {
     case .decided(let certificate, let header):
-      // The specification's rules cover the signers of all certificates. Signatures are checked in turns.
+      // The specification's rules cover the signers of all certificates. Signatures are checked in
+      // turns.
       let hasTurn = certificate.sequence.rawValue % UInt64(context.names.count) == observation.node
       if hasTurn || certificate.sequence > decided { check(certificate, header, observation) }
       decided = max(decided, certificate.sequence)
@@ -90,7 +91,8 @@ public struct CertificateChecker: Checker {
       let certificate = manifest.body.certificate, certificate.sequence > decided,
       var light = lights.last, (try? light.verify(certificate)) != nil
     else { return }
-    // Former members may misuse their keys before any correct replica knows that their term is over.
+    // Former members may misuse their keys before any correct replica knows that their term is
+    // over.
     if certificate.epoch == epoch, let members = light.verifier.members(of: epoch),
       context.faultyPower(among: members) > members.quorum.faultBound
     {

@@ -1,7 +1,8 @@
 import Witan
 import WitanEvents
 
-/// The rules that are checked at a correct machine itself, because they need more than observations.
+/// The rules that are checked at a correct machine itself, because they need more than
+/// observations.
 extension Cluster {
   /// Floods would take too long, and repeat themselves.
   private static let judgedLimit = 1_500
@@ -37,9 +38,9 @@ extension Cluster {
     }
   }
 
-  private mutating func ruleBroken(by content: Packet.Content, from sender: Int, at index: Int)
-    -> String?
-  {
+  private mutating func ruleBroken(
+    by content: Packet.Content, from sender: Int, at index: Int
+  ) -> String? {
     let verifier = machines[index].host.engine.replica.verifier
     switch content {
     case .message(let message):
@@ -61,8 +62,8 @@ extension Cluster {
     }
   }
 
-  /// A replica must not fetch a state that it knows to be more than a window old. Only faulty members may
-  /// still have it. For the same reason, it must ask the latest members that it knows.
+  /// A replica must not fetch a state that it knows to be more than a window old. Only faulty
+  /// members may still have it. For the same reason, it must ask the latest members that it knows.
   mutating func checkTransfer(_ step: Engine.Output, at index: Int) {
     switch step {
     case .restart:

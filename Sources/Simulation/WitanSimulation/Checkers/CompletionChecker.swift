@@ -1,7 +1,7 @@
 import Witan
 
-/// Completions: a client acts only on the word of enough members of one epoch, whether or not that word is
-/// true. A correct replica answers only from a state that is recent enough.
+/// Completions: a client acts only on the word of enough members of one epoch, whether or not that
+/// word is true. A correct replica answers only from a state that is recent enough.
 ///
 /// ```
 /// the client                           needs equal statements of
@@ -50,7 +50,8 @@ public struct CompletionChecker: Checker {
 
   private var clients: [Client]
   private var replied: [SequenceNumber]
-  /// The latest state from which a correct member of each epoch has answered a fast read, and the epochs' ends.
+  /// The latest state from which a correct member of each epoch has answered a fast read, and the
+  /// epochs' ends.
   private var answered: [Epoch: SequenceNumber] = [:]
   private var ends: [Epoch: SequenceNumber] = [:]
   private var memberships: [Epoch: Membership]

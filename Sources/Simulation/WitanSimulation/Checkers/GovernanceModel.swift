@@ -1,6 +1,7 @@
 import Witan
 
-/// Counts approvals and reports of readiness by itself, and compares each state's `Governance` with the count.
+/// Counts approvals and reports of readiness by itself, and compares each state's `Governance` with
+/// the count.
 ///
 /// - A change is adopted exactly when most present administrators, or a quorum of members, approve it. Only
 ///   the application's choice of members needs no approval, and it displaces no approved one.
@@ -98,6 +99,7 @@ struct GovernanceModel: Sendable {
     if isChoice { ready = [] }
     if actual.approvers != approvals.map(\.key) || actual.administrators != before.administrators
       || actual.isRestricted != before.isRestricted
+      || actual.followers != before.followers && !mayEnd
       || actual.pending != before.pending && !mayEnd && !isChoice
     {
       return "the open approvals or the adopted changes aren't those that the directives lead to"
@@ -122,7 +124,14 @@ struct GovernanceModel: Sendable {
     if actual.members != before.members, before.pending == nil {
       return "the members change without a pending change"
     }
-    guard !isChoice, let pending = before.pending,
+    return isChoice ? nil : checkPendingChange(from: before, to: actual)
+  }
+
+  /// Returns the rule that a pending change breaks by taking effect.
+  private mutating func checkPendingChange(
+    from before: Governance, to actual: Governance
+  ) -> String? {
+    guard let pending = before.pending,
       actual.pending != pending || actual.parameters != before.parameters
     else { return nil }
     defer { ready = [] }

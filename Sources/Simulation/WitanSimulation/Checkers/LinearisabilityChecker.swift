@@ -1,11 +1,12 @@
 import Witan
 
-/// Linearisability, as an application's callers see it: each call takes effect at one moment between its
-/// beginning and its end.
+/// Linearisability, as an application's callers see it: each call takes effect at one moment
+/// between its beginning and its end.
 ///
 /// ``StateChecker`` compares each result with the block that it names. The agreed order is then a
-/// linearisation if each call follows all that had ended when it began. For the store, an order is also searched
-/// for each key (see `RegisterHistory`), without any sequence numbers. Proved reads may be stale.
+/// linearisation if each call follows all that had ended when it began. For the store, an order is
+/// also searched for each key (see `RegisterHistory`), without any sequence numbers. Proved reads
+/// may be stale.
 public struct LinearisabilityChecker: Checker {
   private struct OpenCall {
     let call: ClientCall
@@ -72,8 +73,9 @@ public struct LinearisabilityChecker: Checker {
     }
   }
 
-  private mutating func settle(_ open: OpenCall, _ outcome: CallOutcome, _ observation: Observation)
-  {
+  private mutating func settle(
+    _ open: OpenCall, _ outcome: CallOutcome, _ observation: Observation
+  ) {
     checked += 1
     let seen = open.keys.isEmpty ? [:] : Self.values(seenBy: open.call, in: outcome)
     for key in open.keys where histories[key]?.end(open.name, seen[key]) == false {
@@ -112,8 +114,9 @@ public struct LinearisabilityChecker: Checker {
   }
 
   /// The values that rows had before a call, as far as its results show them.
-  private static func values(seenBy call: ClientCall, in outcome: CallOutcome) -> [[UInt8]: [UInt8]]
-  {
+  private static func values(
+    seenBy call: ClientCall, in outcome: CallOutcome
+  ) -> [[UInt8]: [UInt8]] {
     func value(_ result: CallResult?) -> [UInt8] {
       (try? result?.get(or: Never.self) as [UInt8]?) ?? []
     }

@@ -27,8 +27,9 @@ public struct MemoryChecker: Sendable {
   }
 
   /// Inspects the correct ones among some machines.
-  mutating func inspect(at nodes: some Sequence<Int>, of cluster: Cluster, context: CheckerContext)
-  {
+  mutating func inspect(
+    at nodes: some Sequence<Int>, of cluster: Cluster, context: CheckerContext
+  ) {
     for node in nodes where context.isCorrect(node) {
       inspect(at: cluster.machines[node].host, of: node, at: cluster.now)
     }

@@ -1,7 +1,7 @@
 import Witan
 
-/// What must be true of each message that a correct replica accepts: whatever it takes as signed was signed,
-/// and the parts belong together. The rules share no code with `Verifier`.
+/// What must be true of each message that a correct replica accepts: whatever it takes as signed
+/// was signed, and the parts belong together. The rules share no code with `Verifier`.
 struct MessageRules {
   private let receiver: Host
   private let genesis: Genesis
@@ -18,6 +18,7 @@ struct MessageRules {
     self.genesis = genesis
     self.scheme = scheme
     if case .manifest(let manifest) = message { lineage = manifest.body.lineage }
+    if case .feed(let feed) = message { lineage = feed.body.manifest?.lineage ?? [] }
     demand(
       message.signed?.signer ?? sender == sender || message.mayBeRelayed,
       "only its signer may send it")
@@ -30,6 +31,10 @@ struct MessageRules {
     case .viewChange(let change): check(change)
     case .newView(let newView): check(newView)
     case .decision(let decision): check(decision.body.certificate, of: decision.body.block.header)
+    case .feed(let feed):
+      if case .decision(let decision) = feed.body.content {
+        check(decision.certificate, of: decision.block.header)
+      }
     default: break
     }
   }
@@ -54,7 +59,12 @@ struct MessageRules {
   // MARK: Signatures and digests, wherever they are
 
   private mutating func check(_ part: WirePart, in message: Message) {
-    if let signed = part.value(as: SignedStatement.self) {
+    if case .feed(let feed) = message, let signed = part.value(as: SignedStatement.self) {
+      demand(
+        signed.statement.isSigned(
+          signed.signature, by: feed.body.key, chain: genesis.digest, scheme: scheme),
+        "the key in a feed has signed it")
+    } else if let signed = part.value(as: SignedStatement.self) {
       // A new member asks for help in an earlier epoch, and changes of members prove themselves.
       let isNewcomer =
         (message.kind == .status || message.kind == .fetchState)

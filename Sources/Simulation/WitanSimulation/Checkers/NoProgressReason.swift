@@ -83,8 +83,9 @@ public enum NoProgressReason: Hashable, Sendable, CustomStringConvertible {
   case noQuorum(connected: VotingPower, needed: VotingPower)
   /// The faulty members exceed the fault bound.
   case tooManyFaulty(VotingPower, bound: VotingPower)
-  /// So many members have a bug, or have voted for a state that a bug caused, that the others are less than a
-  /// quorum. A member votes once for each checkpoint, so only a successor genesis may help.
+  /// So many members have a bug, or have voted for a state that a bug caused, that the others are
+  /// less than a quorum. A member votes once for each checkpoint, so only a successor genesis may
+  /// help.
   case split
 
   /// Checks the present state of a cluster; nil if progress can be demanded.
@@ -120,8 +121,8 @@ public enum NoProgressReason: Hashable, Sendable, CustomStringConvertible {
 }
 
 extension Cluster {
-  /// Those of some machines that have a bug, or are bound to a wrong vote for a checkpoint that none of them has
-  /// seen certified.
+  /// Those of some machines that have a bug, or are bound to a wrong vote for a checkpoint that
+  /// none of them has seen certified.
   func misled(among nodes: NodeSet) -> NodeSet {
     let stable = nodes.map { replica(at: $0).stableSequence }.max() ?? 0
     return NodeSet(nodes.filter { machines[$0].bug != nil || machines[$0].lastWrongVote > stable })

@@ -36,8 +36,8 @@ public struct Oracle: Sendable {
   /// The number of events at the last inspection of a replica, and the next machine to inspect.
   private var inspectedAt: UInt64 = 0
   private var nextInspected = 0
-  /// A machine to inspect at once: it has just begun to replace its state, or has suspected its leader and still
-  /// holds all of that leader's proposals.
+  /// A machine to inspect at once: it has just begun to replace its state, or has suspected its
+  /// leader and still holds all of that leader's proposals.
   private var urgent: Int?
   private var observations: [Observation] = []
 

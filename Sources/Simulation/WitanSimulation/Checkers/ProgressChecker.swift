@@ -4,7 +4,8 @@ import Witan
 /// ``Wait`` ends in time, every turn ends, and a member that lost its journal votes again.
 ///
 /// It inspects the replicas at intervals. Bounds count in the longest turn and view time-out that a
-/// correct member has meanwhile, since earlier faults may have raised them. See `Documentation/Test/Checks.md`.
+/// correct member has meanwhile, since earlier faults may have raised them. See
+/// `Documentation/Test/Simulator.md`.
 struct ProgressChecker: Sendable {
   /// A step that the correct members must take in bounded time.
   enum Wait: Equatable, Sendable {
@@ -44,7 +45,8 @@ struct ProgressChecker: Sendable {
     var busySince: Micros?
     /// The time during which it had accepted a block and not seen it decided.
     var work: Micros = 0
-    /// The bound from the longest turn that was seen in the view or just before, and from the latest.
+    /// The bound from the longest turn that was seen in the view or just before, and from the
+    /// latest.
     var allowed: Micros = 0
     var latest: Micros = 0
     /// Whether it was seen without a seat. Its reports arrive later than the seat.
@@ -236,8 +238,9 @@ struct ProgressChecker: Sendable {
 
   /// The time until a correct leader has executed a request. Each new epoch begins with another
   /// first leader, and each lost message may cost a view.
-  private static func service(of open: OpenWait, _ voters: Voters, _ bound: ProgressBound) -> Micros
-  {
+  private static func service(
+    of open: OpenWait, _ voters: Voters, _ bound: ProgressBound
+  ) -> Micros {
     let epochs =
       1 + min(voters.epoch.rawValue - min(voters.epoch, open.epoch).rawValue, voters.others)
     let views = (voters.longestRun + 2) * epochs + bound.repetitions - 1

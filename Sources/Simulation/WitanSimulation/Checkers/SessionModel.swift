@@ -2,9 +2,9 @@ import Witan
 
 /// A plain specification of client sessions. A request runs if it hasn't expired, its number is
 /// above the last one of its client's session, and it can't have run in an evicted session. Beyond
-/// the limit, the sessions that were idle longest are evicted, except those of the last two windows. A
-/// session counts once more for each 4 KiB of the replies that it keeps. A chained request needs the very next number, and
-/// all calls of an earlier block's request must have ended.
+/// the limit, the sessions that were idle longest are evicted, except those of the last two
+/// windows. A session counts once more for each 4 KiB of the replies that it keeps. A chained
+/// request needs the very next number, and all calls of an earlier block's request must have ended.
 struct SessionModel: Sendable {
   private struct Session {
     var number: UInt64

@@ -64,7 +64,8 @@ public struct StateChecker: Checker {
   /// Changes of the network and rejoining members need empty blocks.
   private var directives: Set<Digest> = []
   private var hadRejoining = false
-  /// The machines whose programs have had a bug. Their own states aren't compared, but their results are.
+  /// The machines whose programs have had a bug. Their own states aren't compared, but their
+  /// results are.
   private var flawed = NodeSet()
   private var memberships: [Membership]
 
@@ -181,7 +182,8 @@ public struct StateChecker: Checker {
   ) {
     var light = LightClient(
       genesis: context.genesis, from: start, timeOfDay: 0, scheme: context.scheme)
-    let (sequence, request) = (receipt.sequence, receipt.request)
+    let sequence = receipt.sequence
+    let request = receipt.request
     do { try light.verify(receipt) } catch {
       guard !isForged else { return }
       return findings.add(.state, at: observation, sequence, detail: "has a bad receipt: \(error)")
@@ -255,9 +257,9 @@ public struct StateChecker: Checker {
     return open.call.reading.flatMap { fault(in: outcome, answering: $0.question, for: client) }
   }
 
-  private func fault(in outcome: CallOutcome, answering question: [UInt8], for client: PublicKey)
-    -> String?
-  {
+  private func fault(
+    in outcome: CallOutcome, answering question: [UInt8], for client: PublicKey
+  ) -> String? {
     guard let state = state(at: outcome.block) else { return nil }
     // Members answer within the budget of their epoch, which may be later than the state's.
     let isRight = parameters.reversed().contains {
@@ -267,9 +269,9 @@ public struct StateChecker: Checker {
   }
 
   /// Checks that the operations had these results, alone or in a shared request.
-  private func fault(in outcome: CallOutcome, of operations: [[UInt8]], by client: PublicKey)
-    -> String?
-  {
+  private func fault(
+    in outcome: CallOutcome, of operations: [[UInt8]], by client: PublicKey
+  ) -> String? {
     let kept = results[client] ?? []
     // Results before the oldest kept one, or in the same block, may be forgotten.
     if kept.count == Self.resultsKept, outcome.block <= kept[0].sequence { return nil }
@@ -336,7 +338,8 @@ public struct StateChecker: Checker {
     states.append((frontier, reference))
   }
 
-  /// A root with runs depends on the earlier checkpoints. Its rows must still be those of the reference's single tree.
+  /// A root with runs depends on the earlier checkpoints. Its rows must still be those of the
+  /// reference's single tree.
   private mutating func recordRoot(_ observation: Observation) {
     stored.adoptChanges(of: reference.state)
     stored =
@@ -404,8 +407,8 @@ public struct StateChecker: Checker {
     }
   }
 
-  /// Checks the answer to a fast read. A quorum of one epoch may share no correct member with that of
-  /// an earlier write, so its answers must not come from an earlier epoch's state.
+  /// Checks the answer to a fast read. A quorum of one epoch may share no correct member with that
+  /// of an earlier write, so its answers must not come from an earlier epoch's state.
   private mutating func check(_ answer: Answer, _ observation: Observation) {
     let statement = answer.statement
     guard case .result = answer.body.outcome, answer.body.certification == nil,
@@ -421,7 +424,8 @@ public struct StateChecker: Checker {
     guard case .result(let bytes) = reply.body.outcome, let kept = results[reply.body.client],
       let first = kept.first, reply.body.number >= first.number
     else { return }
-    let (number, sequence) = (reply.body.number, reply.statement.sequence)
+    let number = reply.body.number
+    let sequence = reply.statement.sequence
     let isRight = kept.contains {
       $0.request == reply.body.request && $0.sequence == sequence && $0.bytes == bytes
     }

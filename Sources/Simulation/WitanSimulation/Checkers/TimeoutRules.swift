@@ -1,7 +1,8 @@
 import Witan
 
-/// The limits of a machine's time-outs, from the delays that the simulator has caused since the machine started.
-/// Faulty members add nothing to them. The checks of progress may therefore count in these time-outs.
+/// The limits of a machine's time-outs, from the delays that the simulator has caused since the
+/// machine started. Faulty members add nothing to them. The checks of progress may therefore count
+/// in these time-outs.
 struct TimeoutRules: Sendable {
   /// The longest round trip to a correct peer, and the longest write or check, with its wait.
   private var longestRoundTrip: Micros = 0
@@ -47,7 +48,7 @@ struct TimeoutRules: Sendable {
     allows(replica, roundTrip: recent.values.joined().max() ?? 0)
   }
 
-  /// Eight round trips, each with a write and a check: see `Documentation/Reference/Time.md`.
+  /// Eight round trips, each with a write and a check: see `Documentation/Reference/Consensus.md`.
   private func allows(_ replica: borrowing Replica, roundTrip: Micros) -> Bool {
     let factor = UInt64(1) << min(replica.backoff, 40)
     let measured =

@@ -16,21 +16,23 @@ public struct ValidityChecker: Checker {
   private let verifier: Verifier
   private let honest: Set<PublicKey>
   private var approvals: [Digest: Approval] = [:]
-  /// The requests of correct clients, each with the number of restarts of its client before it was signed.
+  /// The requests of correct clients, each with the number of restarts of its client before it was
+  /// signed.
   private var asked: [Digest: (expiry: SequenceNumber, restarts: Int)] = [:]
   private var restarts: [PublicKey: Int] = [:]
   private var askedLimit = 1 << 16
   private var memberships: [Epoch: Membership]
   private var model: SessionModel
-  /// That of the machine which executes the next block.
+  /// The session floor of the machine that executes the next block.
   private var sessionFloor: SequenceNumber?
   private var governance: GovernanceModel
   /// The block since which each correct client has no permission.
   private var forbidden: [PublicKey: SequenceNumber] = [:]
   /// The last request that ran for each correct client.
   private var lastRun: [PublicKey: (request: Request, block: SequenceNumber)] = [:]
-  /// The highest number that ran, for each client and each of its starts. A client that starts with an
-  /// earlier clock after its session was evicted can't know its former numbers, and may use lower ones.
+  /// The highest number that ran, for each client and each of its starts. A client that starts with
+  /// an earlier clock after its session was evicted can't know its former numbers, and may use
+  /// lower ones.
   private var highest: [PublicKey: [Int: UInt64]] = [:]
   private var frontier: SequenceNumber = 0
 
@@ -91,7 +93,8 @@ public struct ValidityChecker: Checker {
     for (reply, request) in zip(replies, requests) { model.record(reply, to: request) }
   }
 
-  /// A client relies on these refusals: it signs an expired request again, and gives a stale one up.
+  /// A client relies on these refusals: it signs an expired request again, and gives a stale one
+  /// up.
   private func fault(in reply: Reply) -> String? {
     let last = lastRun[reply.body.client]
     let used = highest[reply.body.client]?.values.max() ?? 0

@@ -26,7 +26,8 @@ public struct Violation: Equatable, Sendable {
     case contradiction
     /// A replica accepts a message whose signatures or parts are false.
     case forgery
-    /// A client ends a call without enough replies, or a replica gives a reply or an answer that it must not.
+    /// A client ends a call without enough replies, or a replica gives a reply or an answer that it
+    /// must not.
     case completion
     /// A change of the network doesn't follow from the approvals.
     case governance

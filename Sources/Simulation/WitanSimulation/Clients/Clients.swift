@@ -57,8 +57,8 @@ package struct Clients: RandomAccessCollection, Sendable {
     return ClientEngine(of: application, session)
   }
 
-  /// Replaces all engines by new ones with the same keys, as after a crash. At every other restart, the clients
-  /// number their requests from a clock that is a year ahead.
+  /// Replaces all engines by new ones with the same keys, as after a crash. At every other restart,
+  /// the clients number their requests from a clock that is a year ahead.
   mutating func restart(from checkpoint: TrustedCheckpoint?, on fabric: inout Fabric) {
     restarts += 1
     let lead: Micros = restarts.isMultiple(of: 2) ? 0 : .seconds(365 * 86_400)
@@ -167,9 +167,11 @@ package struct Clients: RandomAccessCollection, Sendable {
       .clientTurn, node: client, number: all[client].turn, at: fabric.now + span)
   }
 
-  /// `executed` is a recent sequence, from which hostile clients derive the expiry of their requests.
-  mutating func takeTurn(_ event: ScheduledEvent, executed: SequenceNumber, on fabric: inout Fabric)
-  {
+  /// `executed` is a recent sequence, from which hostile clients derive the expiry of their
+  /// requests.
+  mutating func takeTurn(
+    _ event: ScheduledEvent, executed: SequenceNumber, on fabric: inout Fabric
+  ) {
     let client = event.node
     guard all[client].turn == event.number, let activity = all[client].activity else { return }
     switch activity {
@@ -195,8 +197,8 @@ package struct Clients: RandomAccessCollection, Sendable {
 
   // MARK: Receipts
 
-  /// Shows every eighth receipt to the checkers. The client also signs a second request with the same
-  /// number, claims the replies for that one, and changes random fields.
+  /// Shows every eighth receipt to the checkers. The client also signs a second request with the
+  /// same number, claims the replies for that one, and changes random fields.
   private mutating func present(_ receipt: Receipt, of client: Int, on fabric: inout Fabric) {
     all[client].receipts += 1
     guard fabric.log.observed.contains(.clients), all[client].receipts % 8 == 1 else { return }

@@ -1,7 +1,7 @@
 import Witan
 
-/// The frames with which a client causes a node of the store most work. Scenarios send them in virtual time, and
-/// a nightly test sends them to real nodes.
+/// The frames with which a client causes a node of the store most work. Scenarios send them in
+/// virtual time, and a nightly test sends them to real nodes.
 public enum Flood: String, CaseIterable, Hashable, Sendable {
   /// Requests with one small write.
   case smallWrites = "small-writes"
@@ -23,7 +23,8 @@ public enum Flood: String, CaseIterable, Hashable, Sendable {
   case events
   /// Full queries that ask for nothing.
   case longQueries = "long-queries"
-  /// Full queries whose only key consists of combining marks, in the order that is slowest to compare.
+  /// Full queries whose only key consists of combining marks, in the order that is slowest to
+  /// compare.
   case combiningMarks = "combining-marks"
   /// Full frames that can be decoded up to their last byte.
   case garbage
@@ -108,7 +109,8 @@ public enum Flood: String, CaseIterable, Hashable, Sendable {
     }
   }
 
-  /// One part of the rows that floods read. The first has the large ones, and each other has some hundred small ones.
+  /// One part of the rows that floods read. The first has the large ones, and each other has some
+  /// hundred small ones.
   package static func rows(inPart part: UInt64) -> [KeyValueStore.Command] {
     guard part > 0 else {
       let value = [UInt8](repeating: 7, count: Bounds.rowBytes - 64)

@@ -7,12 +7,14 @@ struct Administration: Sendable {
   var isActive = false
   /// Whether random changes were proposed, so that clients have a reason to read the governance.
   var hasBallots = false
+  /// The block that has removed each of the first followers.
+  var removedFollowers: [ReplicaID: SequenceNumber] = [:]
   private var lastNumber: UInt64 = 0
 
   init(_ administrators: [Signer]) { self.administrators = administrators }
 
-  /// A member's node numbers its own requests from the last one that ran, so the numbers of approvals
-  /// follow the clock, like those of a real client.
+  /// A member's node numbers its own requests from the last one that ran, so the numbers of
+  /// approvals follow the clock, like those of a real client.
   mutating func request(
     _ operation: [UInt8], by signer: Signer, from least: UInt64 = 0, expiry: SequenceNumber,
     chain: Digest

@@ -69,8 +69,8 @@ extension Cluster {
     }
   }
 
-  /// Has a machine sign a vote and send it to all replicas. It counts as faulty from then on. Only prepares,
-  /// commits and checkpoint messages are votes.
+  /// Has a machine sign a vote and send it to all replicas. It counts as faulty from then on. Only
+  /// prepares, commits and checkpoint messages are votes.
   public mutating func broadcast(_ vote: Statement, from machine: Int) {
     if machines[machine].isHonest { corrupt(machine, with: TacticalAdversary(.omit([]))) }
     act(at: machine) { _, context in
@@ -133,7 +133,8 @@ extension Cluster {
   /// Passes a message of the replica to its adversary.
   mutating func sendDishonestly(_ message: Message, from index: Int, to receiver: ReplicaID?) {
     var message = message
-    // Most attacks on a proposal need its requests. In every third slot, the adversary gets only their digests.
+    // Most attacks on a proposal need its requests. In every third slot, the adversary gets only
+    // their digests.
     if case .compactPrePrepare(let compact) = message,
       !compact.statement.sequence.rawValue.isMultiple(of: 3)
     {

@@ -8,6 +8,9 @@ extension Cluster {
     public var replicas: Int
     /// The number of replicas that aren't members at the start.
     public var reserve = 0
+    /// The number of followers, which come after the reserve. The members feed the first ones, and
+    /// these feed the others.
+    public var followers = 0
     /// The replicas that run on two machines, with one ID and one key.
     public var twins: [ReplicaID] = []
     /// The members' voting powers; empty if all are equal.
@@ -18,10 +21,10 @@ extension Cluster {
     public var conditions = Conditions()
     /// The protocol parameters.
     public var parameters = Parameters.withoutDelays
-    /// The gossip among machines and followers; nil if there is none.
+    /// The gossip among machines and listeners; nil if there is none.
     public var gossip: Gossip?
-    /// The number of nodes that follow the decisions over gossip without a vote.
-    public var followers = 0
+    /// The number of light clients that receive the decisions over gossip.
+    public var listeners = 0
     /// The application of the replicas.
     public var application = SimulatedApplication.store
     /// The judge of the clients' claims.
@@ -29,13 +32,15 @@ extension Cluster {
     /// The time that applications need to validate a request or block, in microseconds; nil is
     /// none.
     public var validationTime: Distribution?
-    /// The times that a save of the state, the answer to a query and a run of the solver take; nil is none.
+    /// The times that a save of the state, the answer to a query and a run of the solver take; nil
+    /// is none.
     public var saveTime: Distribution?
     public var queryTime: Distribution?
     /// The time for which another thread executes a block.
     public var executionTime: Distribution?
     public var solverTime: Distribution?
-    /// The share of claims that each machine's solver leaves open. Machines differ in which these are.
+    /// The share of claims that each machine's solver leaves open. Machines differ in which these
+    /// are.
     public var undecided = 0.0
     /// The number of keys that administer the network.
     public var administrators = 1
@@ -82,6 +87,11 @@ extension Cluster {
       self.replicas = replicas
       self.seed = seed
     }
+
+    /// The number of all replicas.
+    var names: Int { replicas + reserve + followers }
+    /// Set by the cluster, for its genesis.
+    var firstFollowers: [Member] = []
 
     var solver: @Sendable (any Provable) -> Ruling {
       { [application, judging] in application.workload.ruling(on: $0, by: judging) }

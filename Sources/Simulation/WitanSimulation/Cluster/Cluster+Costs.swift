@@ -42,7 +42,8 @@ extension Cluster {
 
   /// A core has verified a packet, unless its machine crashed meanwhile.
   mutating func endVerifying(_ event: ScheduledEvent) {
-    let (index, offset) = (event.node, event.number)
+    let index = event.node
+    let offset = event.number
     guard let core = machines[index].processor.running.firstIndex(of: offset) else {
       return fabric.packets.settle(offset)
     }

@@ -7,6 +7,7 @@ extension Cluster {
 
   /// A replica sends a message, which its adversary may replace.
   mutating func send(_ message: consuming Message, from index: Int, to receiver: ReplicaID?) {
+    if receiver == nil, !fabric.followers.isEmpty { findSeatedFollowers(knownTo: index) }
     if !machines[index].isHonest { return sendDishonestly(message, from: index, to: receiver) }
     let departure = hasCosts ? departure(of: message, from: index) : fabric.now
     fabric.transmit(message, from: index, to: receiver, at: departure)
@@ -26,7 +27,8 @@ extension Cluster {
   /// A packet arrives at a node, which may still be receiving earlier ones.
   mutating func arrive(_ event: ScheduledEvent) {
     guard fabric.network.hasNarrowNodes else { return receive(event) }
-    let (node, index) = (event.node, event.number)
+    let node = event.node
+    let index = event.number
     guard
       let time = fabric.network.receipt(
         at: node, bytes: fabric.packets[index].size, now: fabric.now)
@@ -38,7 +40,8 @@ extension Cluster {
 
   /// A node has received a packet.
   mutating func receive(_ event: ScheduledEvent) {
-    let (node, index) = (event.node, event.number)
+    let node = event.node
+    let index = event.number
     if fabric.network.hasCuts, fabric.network.isCut(from: fabric.packets[index].sender, to: node) {
       return fabric.drop(index, at: node)
     }
@@ -73,8 +76,8 @@ extension Cluster {
     hand(index, to: node)
   }
 
-  /// Whether one of two correct machines has closed the other's connection, because that was removed. Faulty
-  /// machines keep theirs, so that they can attack the replica.
+  /// Whether one of two correct machines has closed the other's connection, because that was
+  /// removed. Faulty machines keep theirs, so that they can attack the replica.
   private mutating func isDisconnected(_ sender: Int, from receiver: Int) -> Bool {
     guard sender < machines.count, machines[sender].isHonest, machines[receiver].isHonest else {
       return false
@@ -172,14 +175,14 @@ extension Cluster {
       .reports, index,
       .report(.rejected(rejection, kind: signed?.statement.kind, from: signed?.signer)))
   }
-
 }
 
 extension Cluster {
   /// Passes a packet of another machine through a connection.
   @inline(never)
-  mutating func open(_ position: UInt32, at index: Int, over connections: any SimulatedConnections)
-  {
+  mutating func open(
+    _ position: UInt32, at index: Int, over connections: any SimulatedConnections
+  ) {
     let frame: (bytes: [UInt8], isDamaged: Bool)
     switch fabric.packets.content(at: position) {
     case .message(let message): frame = (message.encoded, false)

@@ -197,7 +197,8 @@ extension Cluster {
     }.max { $0.certificate.sequence < $1.certificate.sequence }
   }
 
-  mutating func startThreads(at index: Int) {
+  mutating func configureHost(at index: Int) {
+    machines[index].host.sources = sources(of: Int(fabric.names[index].rawValue))
     machines[index].host.checkingThreads = configuration.cores
     machines[index].host.solverRunsAtOnce = configuration.cores
   }
@@ -220,7 +221,7 @@ extension Cluster {
       fabric.emit(.seam, index, .restored(executed, root: root))
     }
     overlay?.enter(index, on: &fabric)
-    startThreads(at: index)
+    configureHost(at: index)
     perform(at: index)
     return nil
   }

@@ -25,7 +25,8 @@ extension Cluster {
     fabric.emit(.figures, index, .report(.stable(stable)))
   }
 
-  /// Reports the application's events of a block, once, since they are the same at all correct machines.
+  /// Reports the application's events of a block, once, since they are the same at all correct
+  /// machines.
   mutating func emitAccount(of execution: Execution, at index: Int) {
     guard execution.sequence > fabric.log.accounted, machines[index].isHonest else { return }
     fabric.log.accounted = execution.sequence

@@ -2,8 +2,8 @@ import Witan
 
 /// A stranger that floods all machines, over several connections and with a new key for each frame.
 ///
-/// Its frames go to the hosts as they would on a node, and cost time only when a host has them checked. So the
-/// hosts' accounts alone decide how much they delay others.
+/// Its frames go to the hosts as they would on a node, and cost time only when a host has them
+/// checked. So the hosts' accounts alone decide how much they delay others.
 extension Cluster {
   /// The number of the stranger's machine, and of its first connection. Those of clients are lower.
   static let stranger: UInt64 = 1 << 32
@@ -64,7 +64,8 @@ extension Cluster {
     return frame
   }
 
-  /// The time to check those of some frames that are the stranger's. The packets of others have paid before.
+  /// The time to check those of some frames that are the stranger's. The packets of others have
+  /// paid before.
   func timeToCheck(_ frames: [Unchecked]) -> Micros {
     frames.reduce(0) { time, unchecked in
       guard case .client(Self.stranger...) = unchecked.source else { return time }

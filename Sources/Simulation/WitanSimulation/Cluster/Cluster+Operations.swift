@@ -40,8 +40,8 @@ extension Cluster {
     }
   }
 
-  /// Has administrators, members and other replicas send random directives. They choose among a few, so that
-  /// some get a majority.
+  /// Has administrators, members and other replicas send random directives. They choose among a
+  /// few, so that some get a majority.
   mutating func castBallots(_ count: Int) {
     administration.isActive = true
     administration.hasBallots = true
@@ -62,7 +62,12 @@ extension Cluster {
       .set(["request-byte-limit": 1_000]), .set(["window": 8_192]),
       .set(["revision": 0]),
     ]
-    let choices = (changes + draw.shuffled(invalid).prefix(2)).map(Directive.approve)
+    // Removing a member could exceed the fault bound.
+    let seated = faultPlan.faults.flatMap { $0.effect.seats ?? [] }.map(\.machine)
+    let removals = fabric.followers.filter { !seated.contains($0) }.prefix(2).map {
+      NetworkChange.remove(name(of: $0))
+    }
+    let choices = (changes + removals + draw.shuffled(invalid).prefix(2)).map(Directive.approve)
     let agenda = draw.shuffled(choices + [.ready(.zero)]).prefix(draw.integer(in: 2...8))
     let share = draw.pick([0.9, 0.5, 0.1]) ?? 0.5
     for turn in 0..<UInt64(count) {
@@ -197,11 +202,10 @@ extension Cluster {
     var configuration = old.configuration
     let (genesis, journal) = try succession.perform(
       with: old.application, members: old.genesis.members.members,
-      at: Timestamp(configuration.origin.time + old.now),
       adjusting: { $0.epochLength = 0 }, saving: { pages.write([$0], deleting: []) })
     configuration.adversaryRoles = []
     configuration.twins = []
-    configuration.followers = 0
+    configuration.listeners = 0
     configuration.conditions = Conditions()
     configuration.gossip = nil
     configuration.start = .genesis

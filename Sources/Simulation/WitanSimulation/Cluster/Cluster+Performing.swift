@@ -3,7 +3,6 @@ import WitanDraw
 
 /// The actions of the machines' hosts.
 extension Cluster {
-
   /// Passes an event to a machine's host, and performs the resulting actions.
   mutating func handle(_ event: consuming HostEvent, at index: Int) {
     machines[index].host.handle(consume event, at: machines[index].clock.moment(at: fabric.now))
@@ -28,7 +27,7 @@ extension Cluster {
   @inline(__always)
   private mutating func prepare(_ index: Int) {
     let isObserved =
-      fabric.log.observed.contains(.reports) || configuration.followers > 0
+      fabric.log.observed.contains(.reports) || configuration.listeners > 0
       || machines[index].actionsLeft != nil
       || !machines[index].isHonest
     let isAsked =
@@ -86,7 +85,7 @@ extension Cluster {
       fabric.emit(
         .reports, index, .lapsed("it lacks pages of its state, although its disk is intact"))
     }
-    if configuration.followers > 0 {
+    if configuration.listeners > 0 {
       let host = machines[index].host
       overlay?.follow(report, of: host, at: index, on: &fabric)
     }
@@ -156,7 +155,8 @@ extension Cluster {
     case .query: return sample(configuration.queryTime)
     case .ask(.execute): return sample(configuration.executionTime)
     case .solve: return sample(configuration.solverTime)
-    // A block is delayed even if its requests were checked before: an immediate response would test less.
+    // A block is delayed even if its requests were checked before: an immediate response would test
+    // less.
     case .ask(.offer), .ask(.validate): return sample(configuration.validationTime)
     default: return nil
     }
@@ -201,8 +201,9 @@ extension Cluster {
 
   // MARK: Clients
 
-  private mutating func send(_ meant: consuming Reply, from index: Int, over connections: [UInt64])
-  {
+  private mutating func send(
+    _ meant: consuming Reply, from index: Int, over connections: [UInt64]
+  ) {
     if !machines[index].isHonest {
       guard let lie = dishonest(meant, at: index, over: connections) else { return }
       meant = lie
@@ -244,9 +245,9 @@ extension Cluster {
   // MARK: Applications
 
   /// The response of the application, or of the adversary in its place.
-  mutating func response(to question: Question, at index: Int, job: ExecutionJob? = nil)
-    -> Response?
-  {
+  mutating func response(
+    to question: Question, at index: Int, job: ExecutionJob? = nil
+  ) -> Response? {
     var response =
       if let job { machines[index].host.finish(job.run()) } else {
         machines[index].host.respond(to: question)
@@ -270,6 +271,7 @@ extension Cluster {
     case (_, .damaged?): break
     case (.execute(let execution), _):
       let governance = machines[index].host.governance
+      recordRemovedFollowers(in: governance, before: execution.sequence)
       let floor = machines[index].host.sessionFloor
       fabric.emit(
         .seam, index, .governed(governance, sessionFloor: floor, before: execution.sequence))

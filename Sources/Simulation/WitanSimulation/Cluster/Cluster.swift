@@ -13,10 +13,11 @@ import WitanGossip
 /// ```
 ///
 /// Nodes are numbered: machines first (one for each replica, then the second machines of twins),
-/// then clients, then followers.
+/// then clients, then listeners.
 ///
 /// The cluster passes each event to the part that owns its state: the `Fabric` (time, network and
-/// observations), the `Machines`, the `Clients`, the `FaultPlan`, the `Attackers` and the gossip `Overlay`.
+/// observations), the `Machines`, the `Clients`, the `FaultPlan`, the `Attackers` and the gossip
+/// `Overlay`.
 public struct Cluster: Sendable {
   public let configuration: Configuration
   /// The genesis of its network.
@@ -62,7 +63,7 @@ public struct Cluster: Sendable {
       used += count
       return Self.signers(used - count..<used, configuration, authority: authority)
     }
-    let replicas = keys(configuration.replicas + configuration.reserve)
+    let replicas = keys(configuration.names)
     var callers = keys(configuration.clients)
     for (index, key) in zip(callers.indices, configuration.application.workload.clientKeys) {
       callers[index] =
@@ -86,7 +87,7 @@ public struct Cluster: Sendable {
     if let gossip = configuration.gossip {
       overlay = try Overlay(
         gossip, of: genesis, scheme: scheme,
-        signers: machines.map(\.signer) + keys(configuration.followers),
+        signers: machines.map(\.signer) + keys(configuration.listeners),
         asleep: configuration.asleep, draw: draw, on: &fabric)
     }
     cast(configuration.adversaryRoles)
@@ -113,7 +114,7 @@ public struct Cluster: Sendable {
     if index >= fabric.homes.count { machine.clock.step(by: Self.twinOffset) }
     if configuration.asleep.contains(index) { machine.state = .down }
     machines.append(machine)
-    startThreads(at: index)
+    configureHost(at: index)
   }
 
   /// The genesis, and the application in its first state.
@@ -123,6 +124,9 @@ public struct Cluster: Sendable {
   ) throws -> (Genesis, Deployment) {
     var configuration = configuration
     configuration.administratorKeys = administration.administrators.map(\.publicKey)
+    configuration.firstFollowers = replicas.indices.suffix(configuration.followers).map {
+      Member(id: ReplicaID(UInt32($0)), key: replicas[$0].publicKey, power: 0)
+    }
     let members = replicas.prefix(configuration.replicas).enumerated().map { index, signer in
       Member(
         id: ReplicaID(UInt32(index)), key: signer.publicKey,
@@ -229,8 +233,8 @@ public struct Cluster: Sendable {
 
   // MARK: Recording
 
-  /// Records all events from now on, and those of pending observations. They are delivered in batches
-  /// among the observations: see ``Observation/batch``.
+  /// Records all events from now on, and those of pending observations. They are delivered in
+  /// batches among the observations: see ``Observation/batch``.
   public mutating func record() {
     if statistics.recorder == nil { fabric.log.start(ClusterRecorder(of: self)) }
     fabric.log.isRecording = true
@@ -301,5 +305,4 @@ public struct Cluster: Sendable {
     }
     return true
   }
-
 }

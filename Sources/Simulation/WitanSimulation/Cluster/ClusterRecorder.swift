@@ -77,8 +77,9 @@ public struct ClusterRecorder: Sendable {
   }
 
   /// Records a delivery.
-  mutating func recordDelivery(of message: Message, from sender: Int, to node: Int, at time: Micros)
-  {
+  mutating func recordDelivery(
+    of message: Message, from sender: Int, to node: Int, at time: Micros
+  ) {
     replicas.now = time
     replicas.received(message, by: NodeID(node), from: NodeID(sender))
   }
@@ -180,7 +181,6 @@ public struct ClusterRecorder: Sendable {
     default: break
     }
   }
-
 }
 
 extension AskingOutcome {

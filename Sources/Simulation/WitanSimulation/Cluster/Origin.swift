@@ -1,9 +1,10 @@
 import Witan
 
-/// The numbers at which a cluster begins. Large ones show what a network does after years, when a counter
-/// no longer fits into 16 or 32 bits.
+/// The numbers at which a cluster begins. Large ones show what a network does after years, when a
+/// counter no longer fits into 16 or 32 bits.
 public struct Origin: Hashable, Sendable {
-  /// The block before the first one. Unless it is 0, the network runs under a successor genesis, in epoch 1.
+  /// The block before the first one. Unless it is 0, the network runs under a successor genesis, in
+  /// epoch 1.
   public var height: UInt64 = 0
   /// Unless it is 0, each member's journal ends with its view-change for this view.
   public var view: UInt64 = 0
@@ -19,7 +20,7 @@ public struct Origin: Hashable, Sendable {
     succession.lastKnown = SequenceNumber(height - 1)
     var pages = MemoryPages()
     let (successor, journal) = try succession.perform(
-      with: application, at: Timestamp(time), saving: { pages.write([$0], deleting: []) })
+      with: application, saving: { pages.write([$0], deleting: []) })
     return (successor, Disk(journal, pages))
   }
 

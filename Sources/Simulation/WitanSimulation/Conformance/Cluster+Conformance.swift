@@ -48,9 +48,13 @@ private struct OwnStatements {
     switch message {
     case .decision(let decision): add(decision.body.certificate)
     case .manifest(let manifest): add(manifest.body.certificate, after: manifest.body.lineage)
+    case .feed(let feed):
+      if case .decision(let decision) = feed.body.content { add(decision.certificate) }
+      if let manifest = feed.body.manifest { add(manifest.certificate, after: manifest.lineage) }
     case .newView(let newView): for signed in newView.body.viewChanges { add(signed) }
     case .viewChange(let viewChange):
-      // The beginning of an epoch is known by its digest, so a relayed view-change may have any signatures there.
+      // The beginning of an epoch is known by its digest, so a relayed view-change may have any
+      // signatures there.
       if viewChange.signer == id || viewChange.body.stable?.endsEpoch != true {
         add(viewChange.body.stable)
       }
@@ -116,7 +120,8 @@ extension Cluster {
     }
   }
 
-  /// A decision is a fact about the network, and no state of the member. So it counts before it is durable.
+  /// A decision is a fact about the network, and no state of the member. So it counts before it is
+  /// durable.
   private mutating func checkDecision(at sequence: SequenceNumber, of index: Int) {
     let member = Int(machines[index].id.rawValue)
     for case .record(.decided(let proof)) in machines[index].disk.steps
@@ -125,7 +130,8 @@ extension Cluster {
     }
   }
 
-  /// A prepare or status may overtake locks and decisions that aren't durable yet: its rules read nothing that those change.
+  /// A prepare or status may overtake locks and decisions that aren't durable yet: its rules read
+  /// nothing that those change.
   private mutating func checkEarly(_ statement: Statement, of index: Int) {
     let member = Int(machines[index].id.rawValue)
     for step in machines[index].disk.steps {
@@ -150,6 +156,7 @@ extension Cluster {
       conformance?.record(step, of: member)
       reportDeviation(at: index, step.words)
       checkTransfer(step, at: index)
+      checkFeed(step, at: index)
     }
   }
 

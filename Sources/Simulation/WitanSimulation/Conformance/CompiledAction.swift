@@ -4,7 +4,8 @@ import WitanSpecification
 final class CompiledAction: @unchecked Sendable {
   // Unchecked: the nodes never change.
 
-  /// A formula, whose operands lie next to each other. It is made once, and lives as long as the process.
+  /// A formula, whose operands lie next to each other. It is made once, and lives as long as the
+  /// process.
   struct Node {
     enum Kind {
       case zero, variable, state, all, quorum

@@ -2,7 +2,8 @@ import Witan
 import WitanCrypto
 import WitanSpecification
 
-/// Explains each step of a correct host by actions of the specification, whose rules must allow them.
+/// Explains each step of a correct host by actions of the specification, whose rules must allow
+/// them.
 ///
 /// ```
 /// step                        actions
@@ -22,11 +23,11 @@ import WitanSpecification
 /// loses its journal           lose-journal, the others' answer…, rejoin
 /// ```
 ///
-/// A step is passed on once the disk has all records before it. Those that a crash loses never are, so
-/// that any signature that left because of them breaks a rule.
+/// A step is passed on once the disk has all records before it. Those that a crash loses never are,
+/// so that any signature that left because of them breaks a rule.
 ///
-/// The model moves only by steps that the replica has taken. After each input that changes the replica's
-/// epoch or window, these must be the model's.
+/// The model moves only by steps that the replica has taken. After each input that changes the
+/// replica's epoch or window, these must be the model's.
 ///
 /// This type only chooses actions and their arguments. A wrong choice causes a false alarm.
 package struct Conformance: Sendable {
@@ -36,7 +37,8 @@ package struct Conformance: Sendable {
   var model: Interpreter
   /// The first rule that was broken, until the cluster reports it.
   var broken: String?
-  /// The journal that each member uses, and the states of those that it has lost since it last voted.
+  /// The journal that each member uses, and the states of those that it has lost since it last
+  /// voted.
   private var journals: [(number: UInt32, lost: [UInt32: [Interpreter.Table]])]
   private var gathered: [ViewChange] = []
   /// The last block of the highest checkpoint.
@@ -68,8 +70,9 @@ package struct Conformance: Sendable {
     model.perform(action, SIMD4(a, b, c, 0)) == nil
   }
 
-  private mutating func demand(_ action: Action, _ a: Int, _ b: Int = 0, _ c: Int = 0, _ d: Int = 0)
-  {
+  private mutating func demand(
+    _ action: Action, _ a: Int, _ b: Int = 0, _ c: Int = 0, _ d: Int = 0
+  ) {
     if let rule = model.perform(action, SIMD4(a, b, c, d)) {
       broken = broken ?? action.rules[rule].name
     }
@@ -145,7 +148,8 @@ package struct Conformance: Sendable {
     }
   }
 
-  /// Replies follow at once, so their rule on durability is checked here, against the durable steps.
+  /// Replies follow at once, so their rule on durability is checked here, against the durable
+  /// steps.
   mutating func execute(_ header: BlockHeader, by n: Int) {
     demand(.execute, model.facts.number(header))
     let stable = model.facts.subjects[position(of: n).block].height
@@ -276,7 +280,8 @@ package struct Conformance: Sendable {
     (model.value(named: "stable", of: n), model.value(named: "view", of: n) / Facts.viewsPerEpoch)
   }
 
-  /// The replica's own word selects the action, so that it breaks a rule if it stays in an epoch that has ended.
+  /// The replica's own word selects the action, so that it breaks a rule if it stays in an epoch
+  /// that has ended.
   private mutating func adopt(_ next: Position, by n: Int) {
     let block = number(next.lastBlock, at: next.low)
     let present = position(of: n)
@@ -295,7 +300,8 @@ package struct Conformance: Sendable {
     }
   }
 
-  /// A new-view says only how many blocks it proposes, so this tries each block that could be the last.
+  /// A new-view says only how many blocks it proposes, so this tries each block that could be the
+  /// last.
   private mutating func select(
     _ newView: NewView, from changes: [ViewChange], upTo last: Digest? = nil
   ) {
@@ -344,7 +350,8 @@ package struct Conformance: Sendable {
 
   // MARK: Lost journals
 
-  /// The next steps of a member are in this journal. A lost one may return while nothing was signed without it.
+  /// The next steps of a member are in this journal. A lost one may return while nothing was signed
+  /// without it.
   mutating func use(journal number: UInt32, by n: Int) {
     guard number != journals[n].number else { return }
     let former = exchange(&journals[n].number, with: number)

@@ -1,8 +1,8 @@
 import Witan
 import WitanCrypto
 
-/// The values of the specification's fixed symbols in one run. Digests are numbered as they appear, and
-/// members by their IDs.
+/// The values of the specification's fixed symbols in one run. Digests are numbered as they appear,
+/// and members by their IDs.
 struct Facts: Sendable {
   enum Name: String {
     case isCorrect, isSigner, viewChangeOf, epoch, firstView, height, ancestor, epochAfter,

@@ -1,6 +1,7 @@
 import WitanSpecification
 
-/// The specification's state in one run. It evaluates rules and performs updates, and knows none itself.
+/// The specification's state in one run. It evaluates rules and performs updates, and knows none
+/// itself.
 struct Interpreter: Sendable {
   struct Key: Hashable {
     var first = 0

@@ -1,8 +1,8 @@
 import Witan
 import WitanDraw
 
-/// A change of one part of an encoded value. An edit changes the same field of all values of one shape, and
-/// in the same way.
+/// A change of one part of an encoded value. An edit changes the same field of all values of one
+/// shape, and in the same way.
 struct Edit {
   let seed: UInt64
 

@@ -1,8 +1,9 @@
 import Witan
 import WitanDraw
 
-/// Makes an edited value consistent again: it updates the digests of what has changed, and signs whatever the
-/// coalition has a key for. Now and then it leaves out a step, which the receiver must notice.
+/// Makes an edited value consistent again: it updates the digests of what has changed, and signs
+/// whatever the coalition has a key for. Now and then it leaves out a step, which the receiver must
+/// notice.
 ///
 /// It knows only how digests and signatures are made, and nothing of their meaning.
 struct Forger {

@@ -35,8 +35,9 @@ struct Hearsay: Sendable {
   }
 
   @discardableResult
-  mutating func add(_ message: some Canonical, of kind: StatementKind?, _ draw: inout Draw) -> Sort
-  {
+  mutating func add(
+    _ message: some Canonical, of kind: StatementKind?, _ draw: inout Draw
+  ) -> Sort {
     let sort = Sort(
       kind: kind, size: Int.bitWidth - (message.encoded.count / 64).leadingZeroBitCount)
     counts[sort, default: 0] += 1

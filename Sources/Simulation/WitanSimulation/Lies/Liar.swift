@@ -8,9 +8,9 @@ import WitanDraw
 ///                                          └─▶ Hearsay ─┘   digests, signatures
 /// ```
 ///
-/// It knows no kind of message, so it attacks a new field as soon as the field is encoded. It tells three forms
-/// of lie: single ones just before the truth, a habit that replaces each message of a kind, and
-/// unprompted ones.
+/// It knows no kind of message, so it attacks a new field as soon as the field is encoded. It tells
+/// three forms of lie: single ones just before the truth, a habit that replaces each message of a
+/// kind, and unprompted ones.
 struct Liar: Adversary {
   static let name = "liar"
 
@@ -25,7 +25,8 @@ struct Liar: Adversary {
   private var habitual: Set<StatementKind?> = []
   private var unprompted = 0
 
-  /// Lies are slow to simulate. A run gets this many habitual ones of each kind, and as many unprompted ones.
+  /// Lies are slow to simulate. A run gets this many habitual ones of each kind, and as many
+  /// unprompted ones.
   private static let limit = 120
 
   init(about kinds: MessageKinds = .all) { self.kinds = kinds }
@@ -146,13 +147,13 @@ struct Liar: Adversary {
     if case .one(let receiver) = audience { epochs[receiver] } else { nil }
   }
 
-  /// Returns whether a lie was sent. It sends few of those that its own verifier refuses, or peers would stop listening.
+  /// Returns whether a lie was sent. It sends few of those that its own verifier refuses, or peers
+  /// would stop listening.
   @discardableResult
   private func tell(
     _ outline: WirePart, by habit: UInt64? = nil, to audience: Audience,
     _ context: inout AdversaryContext
   ) -> Bool {
-
     guard let message: Message = lie(from: outline, by: habit, for: epoch(of: audience), &context),
       (try? context.verifier.verify(message, from: context.id)) != nil
         || habit == nil && context.draw.chance(0.05)
@@ -168,7 +169,8 @@ struct Liar: Adversary {
   ) -> Value? {
     var edited = outline
     var draw = Draw(seed: habit ?? context.draw.next())
-    // A part that is missing once is soon supplied by another message, so half of the habits withhold one.
+    // A part that is missing once is soon supplied by another message, so half of the habits
+    // withhold one.
     if habit == nil || draw.chance(0.5) || !Edit(seed: draw.next()).withhold(from: &edited) {
       repeat { Edit(seed: draw.next()).apply(to: &edited, from: hearsay) } while draw.chance(0.2)
     }

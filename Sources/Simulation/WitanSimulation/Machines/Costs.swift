@@ -2,7 +2,7 @@ import Witan
 import WitanEvents
 import WitanText
 
-/// The virtual time that a replica's work takes. See `Documentation/Test/ProcessingCosts.md`.
+/// The virtual time that a replica's work takes. See `Documentation/Test/Simulator.md`.
 public struct Costs: Hashable, Sendable {
   /// Making a signature.
   public var sign: Micros = 0

@@ -46,7 +46,8 @@ package struct Disk: Sendable {
   /// The duration of a write.
   var syncTime: Micros = 0
   var isFull = false
-  /// A journal that doesn't seem to grow is never replaced, so that a test sees all that was written.
+  /// A journal that doesn't seem to grow is never replaced, so that a test sees all that was
+  /// written.
   package var reportsSize = true
   /// Whether archived records are kept.
   var keepsArchive = true
@@ -55,8 +56,8 @@ package struct Disk: Sendable {
 
   /// Distinguishes the journal from those that the machine has lost.
   var number: UInt32 = 0
-  /// The host's steps that aren't checked yet, and the numbers of those that are synced, that a crash has left
-  /// on the disk, and that the write in progress completes.
+  /// The host's steps that aren't checked yet, and the numbers of those that are synced, that a
+  /// crash has left on the disk, and that the write in progress completes.
   var steps: [Engine.Output] = []
   private var stepCounts = (synced: 0, stored: 0, writing: 0)
 

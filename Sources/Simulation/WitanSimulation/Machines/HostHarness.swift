@@ -1,7 +1,8 @@
 import Witan
 
-/// A host with a simulated disk. The simulator, the fuzz targets and the engine's tests all perform a host's
-/// work through this protocol. They differ only in when they do it, and in where messages go.
+/// A host with a simulated disk. The simulator, the fuzz targets and the engine's tests all perform
+/// a host's work through this protocol. They differ only in when they do it, and in where messages
+/// go.
 package protocol HostHarness {
   var host: Host { get set }
   var disk: Disk { get set }
@@ -13,7 +14,8 @@ package protocol HostHarness {
 extension HostHarness {
   package func ruling(on claim: any Provable) -> Ruling { claim.judgeInThisProcess() }
 
-  /// Hands a write or a job to the disk. If the power fails before `complete`, any part of it may stay.
+  /// Hands a write or a job to the disk. If the power fails before `complete`, any part of it may
+  /// stay.
   package mutating func begin(_ action: HostAction) {
     switch action {
     case .write(let records): disk.write(records, isWhole: false)
@@ -23,8 +25,8 @@ extension HostHarness {
     }
   }
 
-  /// Does the work of an action that has begun, and reports it to the host. Messages, replies and reports
-  /// need none.
+  /// Does the work of an action that has begun, and reports it to the host. Messages, replies and
+  /// reports need none.
   package mutating func complete(_ action: HostAction, at now: Moment) {
     switch action {
     case .write, .rewrite: host.handle(.written(journalSize: disk.finishWriting()), at: now)

@@ -26,7 +26,8 @@ package struct Machine: HostHarness, Sendable {
   let latestProgram: Deployment
   /// Programs with different bugs have different states, but the same replies.
   var bug: Int?
-  /// The last checkpoint that it has taken, and the last one at which its state wasn't that of the others.
+  /// The last checkpoint that it has taken, and the last one at which its state wasn't that of the
+  /// others.
   var lastCheckpoint: SequenceNumber = 0
   var lastWrongVote: SequenceNumber = 0
   var solver: @Sendable (any Provable) -> Ruling = { $0.judgeInThisProcess() }
@@ -49,12 +50,13 @@ package struct Machine: HostHarness, Sendable {
   var life: UInt32 = 0
   /// The number of actions before a crash; nil if none is pending.
   var actionsLeft: Int?
-  /// Whether its host sends reports, as each does at first.
+  /// Whether its host sends reports. A new host always does.
   var isObserved = true
   /// Nil unless the journal is checked.
   var journalWatch: JournalWatch?
   var timeouts = TimeoutRules()
-  /// The state that correct members have at least, by the offers that this machine got in its present life.
+  /// The state that correct members have at least, by the offers that this machine got in its
+  /// present life.
   var oldestUsefulState: SequenceNumber = 0
   /// The receivers of its latest questions for a state, and the epoch that it knew of then.
   var stateQuestions: (receivers: [ReplicaID], knownEpoch: Epoch) = ([], 0)

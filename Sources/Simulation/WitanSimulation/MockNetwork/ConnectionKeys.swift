@@ -14,7 +14,8 @@ struct ConnectionKeys: Sendable {
   mutating func carries(
     _ content: Packet.Content, from sender: Int, to receiver: Int, among machines: Machines
   ) -> Bool {
-    guard case .message(let message) = content else { return true }
+    // Feeds have connections of their own.
+    guard case .message(let message) = content, message.kind != .feed else { return true }
     let from = endpoint(sender, machines)
     let to = endpoint(receiver, machines)
     return [true, false].contains { senderDials in

@@ -1,7 +1,8 @@
 import Witan
 import WitanDraw
 
-/// What all parts of a cluster share: virtual time, the network with its packets, and the log of observations.
+/// What all parts of a cluster share: virtual time, the network with its packets, and the log of
+/// observations.
 struct Fabric: Sendable {
   var now: Micros = 0
   var queue = EventQueue()
@@ -14,16 +15,21 @@ struct Fabric: Sendable {
   /// The replica of each machine, and the machines of each replica.
   var names: [ReplicaID]
   var homes: [[Int]]
+  /// The machines that began as followers. A broadcast reaches only those that its sender knows as
+  /// members.
+  let followers: Range<Int>
+  var seatedFollowers: [Int] = []
   /// The last observed partition of the machines.
   var parts: [Int] = []
   private var countsTraffic: Bool
 
   init(_ configuration: Cluster.Configuration, names: [ReplicaID], draw: Draw) {
     self.names = names
-    homes = Array(repeating: [], count: configuration.replicas + configuration.reserve)
+    followers = configuration.names - configuration.followers..<configuration.names
+    homes = Array(repeating: [], count: configuration.names)
     for (machine, name) in names.enumerated() { homes[Int(name.rawValue)].append(machine) }
     network = Network(
-      nodes: names.count + configuration.clients + configuration.followers,
+      nodes: names.count + configuration.clients + configuration.listeners,
       conditions: configuration.conditions, draw: draw)
     log = ObservationLog(watching: configuration.watch, isDigested: configuration.keepsLog)
     countsTraffic = configuration.keepsLog
@@ -55,11 +61,18 @@ struct Fabric: Sendable {
     let position = packets.add(.message(message), from: index, size: size)
     if let receiver {
       route(position, from: index, to: homes(of: receiver), at: departure)
-    } else {
+    } else if followers.isEmpty {
       route(position, from: index, to: 0..<names.count, at: departure)
+    } else {
+      let members =
+        Array(0..<followers.lowerBound) + seatedFollowers
+        + Array(followers.upperBound..<names.count)
+      route(position, from: index, to: members, at: departure)
     }
     if countsTraffic {
-      let copies = receiver.map { homes(of: $0).count } ?? names.count - 1
+      let copies =
+        receiver.map { homes(of: $0).count } ?? names.count - followers.count
+        + seatedFollowers.count - 1
       log.statistics.recordSent(message, copies: copies, size: size)
     }
     settleUnsent(position)

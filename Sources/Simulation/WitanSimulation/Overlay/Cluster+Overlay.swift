@@ -2,7 +2,7 @@ import Witan
 import WitanDraw
 import WitanGossip
 
-/// Followers, discovery, and signed messages between machines.
+/// Listeners, discovery, and signed messages between machines.
 extension Cluster {
   /// The configuration of gossip and discovery.
   ///
@@ -16,14 +16,14 @@ extension Cluster {
     /// The share of those that can't be reached by hole punching either.
     public var symmetric = 0.25
     /// The time that a member waits for each one before it in line to announce a decision to the
-    /// followers.
+    /// listeners.
     public var turn: Micros = .milliseconds(500)
     /// The number of bootstrap nodes; 0 disables discovery: nodes know some neighbours from the
     /// start.
     public var bootstrap = 0
     /// The interval between discovery rounds.
     public var discoveryInterval: Micros = .seconds(1)
-    /// The time that followers stay online, in microseconds; nil is for ever.
+    /// The time that listeners stay online, in microseconds; nil is for ever.
     public var stay: Distribution?
     /// The time that they are offline in between.
     public var absence = Distribution.exponential(mean: 60_000_000)
@@ -68,27 +68,28 @@ extension Cluster {
   /// The maximum number of nodes with discovery. Each of them keeps the records of all others.
   package static let discoveryLimit = 1_024
 
-  // MARK: Followers
+  // MARK: Listeners
 
-  /// The state of all followers, machines first; empty if the configuration has none.
-  public var followers: [Follower] { overlay?.followers ?? [] }
+  /// The state of all listeners, machines first; empty if the configuration has none.
+  public var listeners: [Listener] { overlay?.listeners ?? [] }
 
   /// The nodes that only follow. They come after machines and clients.
-  public var followerNodes: Range<Int> { overlay?.followerNodes ?? 0..<0 }
+  public var listenerNodes: Range<Int> { overlay?.listenerNodes ?? 0..<0 }
 
-  /// The lowest height known to all correct followers that are up, machines included; nil without followers.
-  public var followedByAll: SequenceNumber? {
-    guard let overlay, !overlay.followers.isEmpty else { return nil }
-    let nodes = machines.indices.filter { machines[$0].isHonest } + followerNodes
-    return nodes.filter(isUp).map { overlay.followers[overlay.follower(at: $0)].height }.min()
+  /// The lowest height known to all correct listeners that are up, machines included; nil without
+  /// listeners.
+  public var heardByAll: SequenceNumber? {
+    guard let overlay, !overlay.listeners.isEmpty else { return nil }
+    let nodes = machines.indices.filter { machines[$0].isHonest } + listenerNodes
+    return nodes.filter(isUp).map { overlay.listeners[overlay.listener(at: $0)].height }.min()
   }
 
-  /// The number of followers that are up, and of those that know a height.
-  public func following(_ height: SequenceNumber) -> (present: Int, informed: Int) {
+  /// The number of listeners that are up, and of those that know a height.
+  public func listening(_ height: SequenceNumber) -> (present: Int, informed: Int) {
     guard let overlay else { return (0, 0) }
-    let present = followerNodes.filter(overlay.isUp)
+    let present = listenerNodes.filter(overlay.isUp)
     return (
-      present.count, present.count { overlay.followers[overlay.follower(at: $0)].height >= height }
+      present.count, present.count { overlay.listeners[overlay.listener(at: $0)].height >= height }
     )
   }
 
@@ -125,18 +126,18 @@ extension Cluster {
   // MARK: Messages
 
   /// Publishes a message on a topic.
-  public mutating func publish(_ content: [UInt8], on topic: Topic, from node: Int)
-    throws(MessageError)
-  {
+  public mutating func publish(
+    _ content: [UInt8], on topic: Topic, from node: Int
+  ) throws(MessageError) {
     let message = try sign(content, on: topic, by: node)
     overlay?.publish(
       GossipPayload(.signed(message), from: node), to: topic, from: node, on: &fabric)
   }
 
   /// Sends a message to one machine. It may be lost.
-  public mutating func deliver(_ content: [UInt8], from node: Int, to receiver: Int)
-    throws(MessageError)
-  {
+  public mutating func deliver(
+    _ content: [UInt8], from node: Int, to receiver: Int
+  ) throws(MessageError) {
     try check(receiver, nil)
     let message = try sign(content, on: nil, by: node)
     if node != receiver { overlay?.send(message, from: node, to: receiver, on: &fabric) }
@@ -165,9 +166,9 @@ extension Cluster {
     guard machines.indices.contains(node) else { throw .noSuchNode(node) }
   }
 
-  private mutating func sign(_ content: [UInt8], on topic: Topic?, by node: Int)
-    throws(MessageError) -> SignedMessage
-  {
+  private mutating func sign(
+    _ content: [UInt8], on topic: Topic?, by node: Int
+  ) throws(MessageError) -> SignedMessage {
     try check(node, topic)
     guard machines[node].state == .running else { throw .down(node) }
     guard content.count <= SignedMessage.contentLimit else { throw .tooLong(content.count) }

@@ -4,8 +4,7 @@ import WitanGossip
 /// A message published over gossip, shared by all nodes that relay it.
 final class GossipPayload: Sendable {
   enum Content: Sendable {
-
-    /// For all followers.
+    /// For all listeners.
     case decision(DecisionMessage)
     /// For the subscribers of its topic.
     case signed(SignedMessage)
@@ -51,7 +50,7 @@ final class GossipPayload: Sendable {
 /// The verdict of a node on a payload.
 typealias GossipValidation = GossipRouter<GossipPayload>.ValidationResult
 
-/// A decision for followers.
+/// A decision for listeners.
 struct DecisionMessage: Sendable {
   let decision: Decision
   /// The last change of epochs, if any.

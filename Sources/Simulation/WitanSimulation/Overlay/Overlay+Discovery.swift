@@ -15,8 +15,8 @@ extension Overlay {
         remedy: "give fewer, or bootstrap 0")
     }
     let dialable = all.filter { gossipNetwork.reachability.classes[$0] == .open }
-    // Bootstrap nodes are busy: followers take this role if there are any.
-    let servers = followers.isEmpty ? dialable : dialable.filter { $0 >= machineCount }
+    // Bootstrap nodes are busy: listeners take this role if there are any.
+    let servers = listeners.isEmpty ? dialable : dialable.filter { $0 >= machineCount }
     let keys = all.map { signer(of: $0).publicKey }
     var books = [DiscoveryNetwork.Book?](repeating: nil, count: gossipNetwork.nodes.count)
     for node in all {
@@ -51,7 +51,7 @@ extension Overlay {
     let known = discoveryNetwork.known(to: node).map(\.address.offset)
     let degree = gossipNetwork.parameters.degree
     gossipNetwork.giveUpDialling(node)
-    let isAmongOthers = node < machineCount && !followers.isEmpty
+    let isAmongOthers = node < machineCount && !listeners.isEmpty
     if isAmongOthers {
       let members = known.filter { $0 < machineCount }
       gossipNetwork.dialPeers(node, members, upTo: degree, draw: &acquaintanceDraw)
@@ -59,14 +59,13 @@ extension Overlay {
     gossipNetwork.dialPeers(
       node, known, upTo: isAmongOthers ? 2 * degree : degree, draw: &acquaintanceDraw)
     gossipNetwork.redial(node, at: fabric.now, over: &fabric.network, into: &fabric.queue)
-
   }
 
   /// A machine that comes up joins gossip and discovery.
   mutating func enter(_ node: Int, on fabric: inout Fabric) {
     gossipNetwork.enter(node, at: fabric.now, over: &fabric.network, into: &fabric.queue)
     discoveryNetwork?.enter(node, at: fabric.now, into: &fabric.queue)
-    if !followers.isEmpty { followers[follower(at: node)].returnOnline() }
+    if !listeners.isEmpty { listeners[listener(at: node)].returnOnline() }
   }
 
   /// A machine that goes down leaves gossip and discovery.
@@ -77,7 +76,6 @@ extension Overlay {
 
   /// Has a machine misbehave as a neighbour.
   mutating func misbehaveAsNeighbour(_ machine: Int, when trigger: Trigger) {
-
     let misbehaviour = GossipMisbehaviour(
       trigger, draw: draw.split("misbehaviour", UInt64(machine)))
     gossipNetwork.nodes[machine].misbehaviour = misbehaviour
@@ -90,21 +88,21 @@ extension Overlay {
       + (discoveryNetwork?.misbehaviour(of: machine) ?? 0)
   }
 
-  /// Has followers come and go.
+  /// Has listeners come and go.
   mutating func beginChurn(stay: Distribution, absence: Distribution, on fabric: inout Fabric) {
     let draw = draw.split("churn")
-    for node in followerNodes {
+    for node in listenerNodes {
       churns.append(Churn(node: NodeIndex(node), stay: stay, absence: absence, draw: draw))
       scheduleChurn(of: node, on: &fabric)
     }
   }
 
   private mutating func scheduleChurn(of node: Int, on fabric: inout Fabric) {
-    guard let change = churns[follower(at: node) - machineCount].next() else { return }
+    guard let change = churns[listener(at: node) - machineCount].next() else { return }
     fabric.queue.schedule(.churn, node: node, number: change.isUp ? 1 : 0, at: change.time)
   }
 
-  /// A follower comes or goes.
+  /// A listener comes or goes.
   mutating func comeOrGo(_ event: ScheduledEvent, on fabric: inout Fabric) {
     if event.number == 1 {
       enter(event.node, on: &fabric)

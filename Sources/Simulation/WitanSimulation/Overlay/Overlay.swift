@@ -2,15 +2,15 @@ import Witan
 import WitanDraw
 import WitanGossip
 
-/// Gossip among a cluster's machines and followers: decisions, and messages on topics. The replicas' own
-/// messages never use it.
+/// Gossip among a cluster's machines and listeners: decisions, and messages on topics. The
+/// replicas' own messages never use it.
 struct Overlay: Sendable {
   let gossip: Cluster.Gossip
   let genesis: Genesis
   let scheme: SignatureScheme
   let machineCount: Int
-  let followerNodes: Range<Int>
-  /// The keys of the machines, and then those of the followers.
+  let listenerNodes: Range<Int>
+  /// The keys of the machines, and then those of the listeners.
   let signers: [Signer]
   let draw: Draw
 
@@ -19,8 +19,8 @@ struct Overlay: Sendable {
   var discoveryNetwork: DiscoveryNetwork?
   var acquaintanceDraw: Draw
   var churns: [Churn] = []
-  /// The chain that each machine and each follower knows; empty without followers.
-  var followers: [Follower] = []
+  /// The chain that each machine and each listener knows; empty without listeners.
+  var listeners: [Listener] = []
   private var lineage: [EpochChange] = []
   /// Messages to single machines.
   private var directMessages = Transport<(message: SignedMessage, receiver: Int)>(.relay)
@@ -39,25 +39,25 @@ struct Overlay: Sendable {
     self.draw = draw
     acquaintanceDraw = draw.split("acquaintance")
     machineCount = fabric.names.count
-    followerNodes = fabric.network.nodes - (signers.count - machineCount)..<fabric.network.nodes
+    listenerNodes = fabric.network.nodes - (signers.count - machineCount)..<fabric.network.nodes
     let draw = draw.split("gossip")
     let reachability = Reachability(
       count: fabric.network.nodes, private: gossip.nat, symmetric: gossip.symmetric, draw: draw)
     gossipNetwork = try GossipNetwork(reachability, parameters: gossip.parameters, draw: draw)
     let members = Array(0..<machineCount)
-    let all = members + Array(followerNodes)
-    if !followerNodes.isEmpty {
+    let all = members + Array(listenerNodes)
+    if !listenerNodes.isEmpty {
       for node in all { gossipNetwork.nodes[node].topics = [Cluster.decisionsTopic] }
       // Missing decisions can't be requested after this time.
       let timeout = gossip.parameters.heartbeat * UInt64(gossip.parameters.historyLength + 1)
-      followers = Array(
-        repeating: Follower(genesis: genesis, scheme: scheme, timeout: timeout), count: all.count)
+      listeners = Array(
+        repeating: Listener(genesis: genesis, scheme: scheme, timeout: timeout), count: all.count)
     }
     if gossip.bootstrap > 0 {
       try beginDiscovery(among: all)
     } else {
       gossipNetwork.acquaint(members, draw: draw.split("members"))
-      if !followerNodes.isEmpty { gossipNetwork.acquaint(all, draw: draw.split("everybody")) }
+      if !listenerNodes.isEmpty { gossipNetwork.acquaint(all, draw: draw.split("everybody")) }
     }
     let present = all.filter { !asleep.contains($0) }
     gossipNetwork.begin(with: present, over: &fabric.network, into: &fabric.queue)
@@ -65,12 +65,12 @@ struct Overlay: Sendable {
     if let stay = gossip.stay { beginChurn(stay: stay, absence: gossip.absence, on: &fabric) }
   }
 
-  /// The index of a node among `followers` and `signers`.
-  func follower(at node: Int) -> Int {
-    node < machineCount ? node : node - followerNodes.lowerBound + machineCount
+  /// The index of a node among `listeners` and `signers`.
+  func listener(at node: Int) -> Int {
+    node < machineCount ? node : node - listenerNodes.lowerBound + machineCount
   }
 
-  func signer(of node: Int) -> Signer { signers[follower(at: node)] }
+  func signer(of node: Int) -> Signer { signers[listener(at: node)] }
 
   func isUp(_ node: Int) -> Bool { gossipNetwork.nodes[node].router != nil }
 
@@ -142,7 +142,7 @@ struct Overlay: Sendable {
     receivePayloads(on: &fabric)
   }
 
-  /// Schedules the announcement of a block to the followers. Members take turns.
+  /// Schedules the announcement of a block to the listeners. Members take turns.
   mutating func schedulePublication(
     _ sequence: SequenceNumber, at index: Int, on fabric: inout Fabric
   ) {
@@ -162,12 +162,12 @@ struct Overlay: Sendable {
     let behind = UInt64(UInt32(truncatingIfNeeded: executed) &- event.number)
     guard behind < executed else { return }
     let sequence = SequenceNumber(executed - behind)
-    guard followers[index].height < sequence,
+    guard listeners[index].height < sequence,
       let decision = host.decision(at: sequence)
     else { return }
     let message = DecisionMessage(
       decision: decision, lineage: decision.certificate.epoch > 0 ? Array(lineage.suffix(1)) : [])
-    _ = followers[index].receive(message, at: fabric.now)
+    _ = listeners[index].receive(message, at: fabric.now)
     publish(
       GossipPayload(.decision(message), from: index), to: Cluster.decisionsTopic, from: index,
       on: &fabric)
@@ -186,7 +186,7 @@ struct Overlay: Sendable {
     switch content {
     case .decision(let message):
       judge(
-        delivery, followers[follower(at: delivery.node)].receive(message, at: fabric.now),
+        delivery, listeners[listener(at: delivery.node)].receive(message, at: fabric.now),
         on: &fabric)
     case .signed(let message):
       judge(delivery, validate(message, of: topic, at: delivery.node, on: &fabric), on: &fabric)

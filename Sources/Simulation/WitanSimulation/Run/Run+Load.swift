@@ -1,7 +1,7 @@
 import Witan
 
-/// Demands progress under load: a leader that censors a client, or a member that can't keep up, only
-/// shows while other requests continue.
+/// Demands progress under load: a leader that censors a client, or a member that can't keep up,
+/// only shows while other requests continue.
 extension Run {
   /// Starts the checks of progress, which apply from the last change of the scenario's faults on.
   mutating func watchProgress(in scenario: Scenario) {
@@ -9,8 +9,8 @@ extension Run {
     oracle.progress = ProgressChecker(for: cluster, from: scenario.lastChange)
   }
 
-  /// Has the clients of a settled run continue: at full speed for `span`, and then with pauses until
-  /// the requests and blocks of that time are executed. Then settles again.
+  /// Has the clients of a settled run continue: at full speed for `span`, and then with pauses
+  /// until the requests and blocks of that time are executed. Then settles again.
   mutating func sustainLoad(for span: Micros) {
     guard noProgressReason == nil else { return }
     // New requests could replace a checkpoint whose votes were lost.
@@ -32,8 +32,8 @@ extension Run {
     oracle.isSafe && !oracle.hasStalled ? oracle.progress?.interval : nil
   }
 
-  /// Runs until the replicas have ended all present waits. Clients retransmit too rarely to wait for
-  /// their answers here.
+  /// Runs until the replicas have ended all present waits. Clients retransmit too rarely to wait
+  /// for their answers here.
   private mutating func awaitProgress(isUnderLoad: Bool) {
     var since = cluster.now
     var rounds = isUnderLoad ? 2 : 0
@@ -48,7 +48,7 @@ extension Run {
       pass(until: cluster.now + (rounds > 0 ? min(interval, floor / 2) : interval))
       if rounds > 0 {
         since = cluster.now
-        rounds = rounds - 1
+        rounds -= 1
       }
     }
   }

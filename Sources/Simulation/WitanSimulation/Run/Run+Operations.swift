@@ -17,14 +17,16 @@ extension Run {
     }
   }
 
-  /// Demands that changes take effect and members rejoin, without requests, once all programs are up to date.
+  /// Demands that changes take effect, members rejoin and followers catch up, without requests,
+  /// once all programs are up to date.
   private mutating func expectOperations() {
     if cluster.administration.isActive { _ = settle(.healed) }
-    guard unfinishedOperation != nil else { return }
+    let goal = Connections(in: cluster).core.map { cluster.replica(at: $0).executed }.min() ?? 0
+    guard unfinishedOperation(followingUpTo: goal) != nil else { return }
     let bound = ProgressBound(for: cluster)
     let limit = cluster.now + bound.total * 4
     var pause = Micros.milliseconds(100)
-    while violations.isEmpty, let operation = unfinishedOperation {
+    while violations.isEmpty, let operation = unfinishedOperation(followingUpTo: goal) {
       guard cluster.now < limit else {
         return oracle.recordStall("\(operation): \(diagnosis)", at: cluster.now)
       }
@@ -33,11 +35,16 @@ extension Run {
     }
   }
 
-  private var unfinishedOperation: String? {
+  private func unfinishedOperation(followingUpTo goal: SequenceNumber) -> String? {
     guard noProgressReason == nil else { return nil }
     let core = Connections(in: cluster).core
     let governance = cluster.governance
     if governance.plannedEnd > 0 { return "block \(governance.plannedEnd) doesn't end the epoch" }
+    if let late = cluster.followers(fedBy: core).first(where: {
+      cluster.replica(at: $0).executed < goal
+    }) {
+      return "the follower \(cluster.name(of: late)) doesn't reach block \(goal)"
+    }
     let revision = governance.pending?.parameters.revision ?? 0
     for node in core {
       let id = cluster.name(of: node)
@@ -54,8 +61,8 @@ extension Run {
     return nil
   }
 
-  /// After operators' mistakes, demands that a successor network keeps each block that a correct machine
-  /// still has, and serves all clients. It starts from copies of the disks.
+  /// After operators' mistakes, demands that a successor network keeps each block that a correct
+  /// machine still has, and serves all clients. It starts from copies of the disks.
   private mutating func expectRecovery() {
     guard cluster.faultPlan.faults.contains(where: { [.mistake, .bug].contains($0.feature) }),
       cluster.machines.allSatisfy({ $0.trusted == nil })
@@ -92,6 +99,12 @@ extension Run {
       successor.stateRoots[0] != oracle.state.reference.root
     {
       return "changes the state"
+    }
+    // Each operator lists the same sources in another order.
+    if let again = try? plan(from: cluster.machines.reversed()),
+      try Cluster(succeeding: cluster, by: again).genesis != successor.genesis
+    {
+      return "depends on the order of its sources"
     }
     let first = successor.replica(at: 0).executed
     let members = 0..<cluster.genesis.members.count

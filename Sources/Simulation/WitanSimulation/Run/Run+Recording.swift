@@ -3,8 +3,8 @@ import WitanEvents
 import WitanText
 
 extension Run {
-  /// Stops recording. Returns the remaining events, followed by the audit's evidence, the verdict and the
-  /// scenario. `violations` is nil for a run that wasn't judged.
+  /// Stops recording. Returns the remaining events, followed by the audit's evidence, the verdict
+  /// and the scenario. `violations` is nil for a run that wasn't judged.
   package mutating func endRecord(of scenario: Scenario, violations: [Violation]?) -> [Event] {
     processObservations()
     var verdict = ReplicaRecorder()
@@ -47,7 +47,7 @@ extension [Violation] {
 extension Cluster {
   /// `r1` for a replica, `r1′` for its twin, `c0` for a client.
   package func label(of node: Int) -> String {
-    let names = configuration.replicas + configuration.reserve
+    let names = configuration.names
     if node < names { return "\(name(of: node))" }
     if node < machineCount { return "\(name(of: node))′" }
     let client = node - machineCount

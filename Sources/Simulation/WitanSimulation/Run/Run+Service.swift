@@ -43,8 +43,8 @@ extension Run {
     return machine.host.busyResources + (hasRecovered ? [] : ["the view time-out"])
   }
 
-  /// Demands that all correct members get a certificate for the last write, and that a deadline which
-  /// is near on all their clocks gets its block, without further requests.
+  /// Demands that all correct members get a certificate for the last write, and that a deadline
+  /// which is near on all their clocks gets its block, without further requests.
   private mutating func expectIdleWork() {
     let delay = Micros(cluster.genesis.parameters.certificationDelay)
     guard delay > 0 else { return }

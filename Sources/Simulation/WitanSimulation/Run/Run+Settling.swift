@@ -44,8 +44,8 @@ extension Run {
     while true {
       let connections = Connections(in: cluster)
       isSettled = isAtRest(connections, goal)
-      // A change of the network may leave machines behind, the application may choose members that have lost
-      // their journals, and a wrong vote may show only later.
+      // A change of the network may leave machines behind, the application may choose members that
+      // have lost their journals, and a wrong vote may show only later.
       if cluster.administration.isActive || connections.members != first.members
         || cluster.machines.contains(where: { $0.lastWrongVote > 0 })
       {

@@ -45,33 +45,6 @@ public struct Run: Sendable {
     public internal(set) var convictedAt: Micros?
   }
 
-  /// The load that clients generate.
-  public struct Load: Sendable {
-    /// The number of operations in a request.
-    public var operations = 1
-    /// The number of requests and reads that each client has at once.
-    public var calls = 1
-    /// The maximum number of requests.
-    public var asks = UInt64.max
-    /// The number of keys, at most 256. With few keys, concurrent requests conflict.
-    public var keys: UInt64 = 8
-    /// The share of reads: of the latest state, of a certified one, and of events.
-    public var reads = 0.25
-    /// The number of bytes in a value, at least eight. Each value is unique, so that reads identify
-    /// the write.
-    public var valueSize = 32
-    /// If given, the first value of a quarter of the requests has this size.
-    public var largeValueSize: Int?
-    /// The time after which a client abandons a request; nil is never.
-    public var clientTimeout: Micros?
-    /// The number of blocks for which a client pauses after each request. The first client never
-    /// pauses.
-    public var rest: UInt64 = 0
-
-    /// Requests with one operation, and a quarter of reads.
-    public init() {}
-  }
-
   private struct Progress: Sendable {
     var digest: Digest?
     var view: View = 0
@@ -98,6 +71,10 @@ public struct Run: Sendable {
   public private(set) var waits = ClientWaits()
   /// The time at which a quorum had executed the target.
   public private(set) var targetDecidedAt: Micros?
+  /// The last sequence number executed by a quorum.
+  public private(set) var decidedFinally: SequenceNumber = 0
+  /// The time of its execution.
+  public private(set) var lastDecision: Micros?
   /// The milestones reached; nil if they aren't needed.
   var milestones: MilestoneWatch?
 
@@ -121,13 +98,13 @@ public struct Run: Sendable {
   /// The latest stable checkpoint of a correct machine.
   package private(set) var certified: SequenceNumber = 0
   /// The place up to which each client has received events, and the open calls for further ones.
-  private var cursors: [Int: EventCursor] = [:]
-  private var feeds: Set<UInt64> = []
+  var cursors: [Int: EventCursor] = [:]
+  var feeds: Set<UInt64> = []
   /// The workload's own state.
   package var workloadState: (any Sendable)?
   var isAsking = true
   /// The pausing clients, and the last block when their pause began.
-  private var resting: [(client: Int, since: SequenceNumber)] = []
+  var resting: [(client: Int, since: SequenceNumber)] = []
   /// The recorded batches; nil if the caller takes them from the observations.
   var recorded: [Event]?
   /// The kind of violation that ends the run; nil if none does.
@@ -360,11 +337,6 @@ public struct Run: Sendable {
     for index in culprits.indices where culprits[index].name == name { record(&culprits[index]) }
   }
 
-  /// The last sequence number executed by a quorum.
-  public private(set) var decidedFinally: SequenceNumber = 0
-  /// The time of its execution.
-  public private(set) var lastDecision: Micros?
-
   private mutating func record(
     _ execution: Execution, _ observation: Observation, _ onDecision: (DecidedBlock) -> Void
   ) {
@@ -396,7 +368,8 @@ public struct Run: Sendable {
         voters: progress.voters))
   }
 
-  /// Beyond the fault bound the correct members aren't a quorum, and all of them must do.
+  /// Beyond the fault bound the correct members aren't a quorum. A block is then final once all of
+  /// them have executed it.
   private func isFinal(_ progress: Progress) -> Bool {
     if members.quorum.isReached(by: progress.power) { return true }
     guard progress.executedBy.count + culprits.count >= members.count else { return false }
@@ -415,42 +388,5 @@ public struct Run: Sendable {
     guard proposedAt.count > 8 * window else { return }
     let recent = cluster.now - .seconds(600)
     proposedAt = proposedAt.filter { $0.value >= recent }
-  }
-
-  // MARK: Requests
-
-  private mutating func wakeRested() {
-    while isAsking, let first = resting.first,
-      decidedFinally.distance(after: first.since) > load.rest
-    {
-      askNext(resting.removeFirst().client)
-    }
-  }
-
-  /// Has each client that neither waits nor pauses send its next request.
-  mutating func askIdleClients() {
-    if !isAsking { resting = [] }
-    for client in cluster.clients.indices
-    where cluster.unfinished(of: client) == 0 && !resting.contains(where: { $0.client == client }) {
-      for _ in 0..<load.calls { askNext(client) }
-    }
-  }
-
-  private mutating func askNext(_ client: Int) {
-    guard asked < load.asks else { return }
-    asked += 1
-    guard let call = workload.nextCall(of: client, in: &self) else { return }
-    if case .events = call.kind { feeds.insert(asked) }
-    // Such a read may wait for a write that only this client would make.
-    let limit = call.provedAfter == nil ? nil : Micros.milliseconds(500)
-    cluster.ask(
-      client, .call(call, tag: asked, timeout: (load.clientTimeout ?? limit).map { Duration($0) }))
-  }
-
-  package func eventCursor(of client: Int) -> EventCursor { cursors[client] ?? .start }
-
-  /// A block for a proved read: the latest certified one, a later one, or any, so that the client must not go back.
-  package mutating func recentlyCertified() -> SequenceNumber {
-    draw.pick([certified, min(certified.next, decidedFinally), 0]) ?? 0
   }
 }

@@ -21,9 +21,9 @@ extension AdversaryRole: CustomStringConvertible {
     return parts.joined(separator: " ")
   }
 
-  private static func text(_ range: ClosedRange<some Comparable & CustomStringConvertible>)
-    -> String
-  {
+  private static func text(
+    _ range: ClosedRange<some Comparable & CustomStringConvertible>
+  ) -> String {
     range.lowerBound == range.upperBound
       ? "\(range.lowerBound)" : "\(range.lowerBound)-\(range.upperBound)"
   }

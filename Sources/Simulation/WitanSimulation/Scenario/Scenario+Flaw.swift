@@ -18,16 +18,15 @@ extension Scenario {
         ["judge", "application"], "the \(application.name) application has no claims",
         remedy: "choose a built-in application with claims, or judge none")
     }
-    if origin.height > 0 || origin.time > 0, !application.isStore || followers > 0 {
+    if origin.height > 0 || origin.time > 0, !application.isStore || listeners > 0 {
       return Diagnostic(
         ["first-height", "first-time"],
-        "only a store without followers can begin at a later height or time",
-        remedy: "leave out the application and the followers")
+        "only a store without listeners can begin at a later height or time",
+        remedy: "leave out the application and the listeners")
     }
     if costs == .free, cores != Scenario().cores {
       return Diagnostic(["cores", "costs"], "cores requires costs", remedy: "set costs measured")
     }
-    let names = replicas + reserve
     for (index, role) in adversaries.enumerated() {
       for nodes in [role.machines, role.victims ?? []] {
         if let flaw = Self.missing(nodes, names, "", .adversary(index)) { return flaw }
@@ -61,12 +60,12 @@ extension Scenario {
   }
 
   private var gossipFlaw: Diagnostic? {
-    guard followers > 0 else {
+    guard listeners > 0 else {
       let plain = Scenario()
       return Self.gossipOnly.first { $0.write(self) != $0.write(plain) }.map { setting in
         Diagnostic(
-          [setting.name, "followers"], "\(setting.name) requires followers",
-          remedy: "set followers 10")
+          [setting.name, "listeners"], "\(setting.name) requires listeners",
+          remedy: "set listeners 10")
       }
     }
     do throws(InvalidGossipParameters) { try gossip.parameters.check() } catch {

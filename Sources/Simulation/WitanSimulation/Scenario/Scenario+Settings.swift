@@ -25,6 +25,9 @@ extension Scenario {
     Setting("replicas", \.replicas, .integer(1...4_096), "number of replicas"),
     Setting("reserve", \.reserve, .integer(0...4_096), "replicas that may become members later"),
     Setting(
+      "followers", \.followers, .integer(0...Bounds.followers),
+      "nodes that execute all blocks without a vote"),
+    Setting(
       "weights", \.weights,
       .list(of: .integer(1...1_000_000_000), count: 1...4_096, example: "1,1,2"),
       "voting power of each replica, like 1,1,1,2; equal by default"),
@@ -99,12 +102,12 @@ extension Scenario {
   private static let gossip: [Setting<Scenario>] =
     [
       Setting(
-        "followers", \.followers, .integer(0...100_000),
-        "nodes that follow the decisions over gossip")
+        "listeners", \.listeners, .integer(0...100_000),
+        "light clients that get the decisions over gossip")
     ]
     + gossipOnly
 
-  /// The settings that have no effect without followers.
+  /// The settings that have no effect without listeners.
   static let gossipOnly: [Setting<Scenario>] = [
     Setting("mesh", \.mesh, .mesh, "mesh sizes: D, D_low, D_high and D_lazy"),
     Setting("heartbeat", \.heartbeat, .duration(), "interval of mesh maintenance"),
@@ -115,7 +118,7 @@ extension Scenario {
     Setting(
       "bootstrap", \.bootstrap, .integer(0...1_000),
       "nodes that all others know at the start, to discover the rest; 0: no discovery"),
-    Setting("stay", \.stay, .distribution, "time that followers stay online, if they leave at all"),
+    Setting("stay", \.stay, .distribution, "time that listeners stay online, if they leave at all"),
     Setting("absence", \.absence, .distribution, "time that they are offline in between"),
   ]
 

@@ -81,11 +81,13 @@ public struct Scenario: Hashable, Sendable {
   public var stabilisation: Micros?
   /// The maximum latency from then on.
   public var bound = Micros.seconds(1)
-  /// The share of nodes that can't be dialled. Requires followers.
+  /// The share of nodes that can't be dialled. Requires listeners.
   public var nat = 0.0
   /// The share of those that can't be reached by hole punching either.
   public var symmetric = 0.25
-  /// The number of nodes that follow the decisions without a vote.
+  /// The number of light clients that get the decisions over gossip.
+  public var listeners = 0
+  /// The number of nodes that execute all blocks without a vote. They come after the reserve.
   public var followers = 0
   /// The application of the replicas.
   public var application = SimulatedApplication.store
@@ -93,7 +95,8 @@ public struct Scenario: Hashable, Sendable {
   public var judge = ClaimJudge.none
   /// The time that applications need to validate a request or block; nil is none.
   public var validationTime: Distribution?
-  /// The times that the execution of a block, a save of the state, the answer to a query and a run of the solver take; nil is none.
+  /// The times that the execution of a block, a save of the state, the answer to a query and a run
+  /// of the solver take; nil is none.
   public var executionTime: Distribution?
   public var saveTime: Distribution?
   public var queryTime: Distribution?
@@ -114,7 +117,7 @@ public struct Scenario: Hashable, Sendable {
   public var mesh = Mesh()
   /// The interval of mesh maintenance.
   public var heartbeat = Micros.seconds(1)
-  /// The time that followers stay online; nil is for ever.
+  /// The time that listeners stay online; nil is for ever.
   public var stay: Distribution?
   /// The time that they are offline in between.
   public var absence = Distribution.exponential(mean: 60_000_000)
@@ -160,12 +163,15 @@ public struct Scenario: Hashable, Sendable {
   public init() {}
 
   /// The number of machines: members, reserve, and the second machines of twins.
-  public var machines: Int { replicas + reserve + twins.count }
+  public var machines: Int { names + twins.count }
+
+  /// The number of all replicas.
+  var names: Int { replicas + reserve + followers }
 
   /// The replicas with two machines.
   public var twins: [ReplicaID] {
     let named = adversaries.filter { $0.adversary == Twin.name }.flatMap { Array($0.machines) }
-    return NodeSet(named.filter { $0 < replicas + reserve }).map { ReplicaID(UInt32($0)) }
+    return NodeSet(named.filter { $0 < names }).map { ReplicaID(UInt32($0)) }
   }
 
   /// The names that its text needs.
@@ -177,6 +183,7 @@ public struct Scenario: Hashable, Sendable {
   public var configuration: Cluster.Configuration {
     var configuration = Cluster.Configuration(replicas: replicas, seed: seed)
     configuration.reserve = reserve
+    configuration.followers = followers
     configuration.adversaryRoles = adversaries
     configuration.powers = weights.map { VotingPower($0) }
     configuration.clients = clients
@@ -194,9 +201,9 @@ public struct Scenario: Hashable, Sendable {
     configuration.start = start
     configuration.origin = origin
     configuration.exclusive = exclusive
-    if followers > 0 {
+    if listeners > 0 {
       configuration.gossip = gossip
-      configuration.followers = followers
+      configuration.listeners = listeners
     }
     configuration.usesRealSignatures = signatures == .real
     configuration.syncTime = sync
@@ -234,7 +241,8 @@ public struct Scenario: Hashable, Sendable {
     delivery == .automatic ? replicas <= Delivery.inboxLimit : delivery == .inbox
   }
 
-  /// Whether frames pass through the inbox, and blocks and checkpoints have a node's default delays.
+  /// Whether frames pass through the inbox, and blocks and checkpoints have a node's default
+  /// delays.
   public var hasNodeSettings: Bool {
     usesInbox && batchDelay == Micros(Parameters().batchDelay)
       && certificationDelay == Micros(Parameters().certificationDelay)

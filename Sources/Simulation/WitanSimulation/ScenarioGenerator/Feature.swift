@@ -87,8 +87,10 @@ public enum Feature: String, CaseIterable, Sendable {
   case slowVerdicts = "slow-verdicts"
   /// Requests expire soon, and all clients but one pause until their sessions are evicted.
   case shortMemory = "short-memory"
-  /// Followers receive the decisions over gossip.
+  /// Listeners receive the decisions over gossip.
   case gossip
+  /// Nodes without a vote are fed by members and by each other.
+  case followers
   /// Byzantine replicas follow random rules.
   case strategy
   /// Work takes time.
@@ -140,7 +142,8 @@ public enum Feature: String, CaseIterable, Sendable {
   case longAbsence = "long-absence"
   /// Some values are larger than the least limit for requests.
   case largeValues = "large-values"
-  /// Requests and reads exceed their budget, or wait for that of a later block. Checkpoints come early.
+  /// Requests and reads exceed their budget, or wait for that of a later block. Checkpoints come
+  /// early.
   case smallBudget = "small-budget"
   /// A stranger sends expensive frames, over several connections and under many keys.
   case flood
@@ -170,7 +173,7 @@ public enum Feature: String, CaseIterable, Sendable {
     // Each takes some windows of blocks.
     case .governance: 0.2
     case .episodes: 0.45
-    case .smallBudget: 0.15
+    case .smallBudget, .followers: 0.15
     // Few clusters are small and fast enough for it.
     case .longAbsence, .largeValues: 0.08
     // Hundreds of requests need more blocks than the rest of a run.
@@ -185,7 +188,8 @@ public enum Feature: String, CaseIterable, Sendable {
     }
   }
 
-  /// The features before the application. The others are drawn later, so that these don't depend on them.
+  /// The features before the application. The others are drawn later, so that these don't depend on
+  /// them.
   static let drawnFirst: [Feature] = Array(allCases.prefix { $0 != .otherApplication })
 
   static let ofLinks: Set<Feature> = [
@@ -239,7 +243,8 @@ extension Scenario {
     case .provedRequests: return judge != .none && application.isStore
     case .slowVerdicts: return validationTime != nil
     case .shortMemory: return horizon < plain.horizon
-    case .gossip: return followers > 0
+    case .gossip: return listeners > 0
+    case .followers: return followers > 0
     case .strategy: return adversaries.contains { $0.tactic != nil }
     case .costs: return costs != .free
     case .sustainedLoad: return sustain > 0

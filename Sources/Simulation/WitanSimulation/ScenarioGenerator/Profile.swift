@@ -57,7 +57,7 @@ public enum Profile: String, CaseIterable, Sendable {
       case .adversary, .strategy, .costs, .coalition: 1
       case .smallWindow, .shortViewTimeout, .deposits: feature.usualShare
       // These take long, and have little to do with strategies.
-      case .realSignatures, .judgedClaims, .gossip: 0
+      case .realSignatures, .judgedClaims, .gossip, .followers: 0
       case .otherApplication: 0.02
       default: feature.usualShare / 2
       }
@@ -102,7 +102,7 @@ public enum Profile: String, CaseIterable, Sendable {
         feature.usualShare
       // These would only help the Byzantine replicas to stay undetected.
       case .slowVerdicts, .shortMemory, .gossip, .strategy, .sustainedLoad, .governance, .upgrade,
-        .mistake, .bug, .episodes, .longAbsence, .largeValues, .smallBudget, .flood:
+        .mistake, .bug, .episodes, .longAbsence, .largeValues, .smallBudget, .flood, .followers:
         0
       default: feature.usualShare / 8
       }

@@ -39,7 +39,7 @@ extension Scenario {
     draft.drawSustainedLoad(&draw)
     draft.drawValidationTimes(&draw)
     draft.drawMemory(&draw)
-    draft.drawFollowers(&draw)
+    draft.drawListeners(&draw)
     draft.drawCustomAdversaries(&draw)
     draft.drawBlocks(&draw)
     draft.drawStart(&draw)
@@ -67,6 +67,7 @@ extension Scenario {
     draft.drawBudget(&draw)
     draft.drawThresholds(&draw)
     draft.drawFloods(&draw)
+    draft.drawFollowers(&draw)
     self = draft.scenario
   }
 }
@@ -190,8 +191,9 @@ struct ScenarioDraft {
     else { return }
     // The first client never pauses.
     scenario.clients = max(2, scenario.clients)
-    // A request is valid for at least half of the horizon. It may be overtaken by two requests of each
-    // other client; with a shorter horizon all clients could expire each other's requests for ever.
+    // A request is valid for at least half of the horizon. It may be overtaken by two requests of
+    // each other client; with a shorter horizon all clients could expire each other's requests for
+    // ever.
     let least = max(scenario.window, 8 * UInt64(scenario.clients))
     scenario.horizon = least * draw.integer(in: 1...2)
     if scenario.horizon < 60 {
@@ -207,12 +209,12 @@ struct ScenarioDraft {
     }
   }
 
-  /// Followers, which false neighbours need to do any harm.
-  mutating func drawFollowers(_ draw: inout Draw) {
+  /// Listeners, which false neighbours need to do any harm.
+  mutating func drawListeners(_ draw: inout Draw) {
     guard !isCustom,
       draw.chance(profile.share(of: .gossip)) || scenario.cast.contains(FalseNeighbour.name)
     else { return }
-    scenario.followers = draw.integer(in: 1...4)
+    scenario.listeners = draw.integer(in: 1...4)
   }
 
   /// Times for the work that a node does on other threads.
@@ -232,7 +234,7 @@ struct ScenarioDraft {
   /// Numbers just below a power of two, so that the run crosses it.
   mutating func drawOrigin(_ draw: inout Draw) {
     guard draw.chance(profile.share(of: .oldNetwork)), scenario.application.isStore,
-      scenario.followers == 0
+      scenario.listeners == 0
     else { return }
     func below(_ bits: [UInt64], by most: UInt64) -> UInt64 {
       draw.chance(0.7) ? 1 << (draw.pick(bits) ?? 32) - draw.integer(in: 1...most) : 0

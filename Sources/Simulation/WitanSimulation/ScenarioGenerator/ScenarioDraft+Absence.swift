@@ -2,9 +2,10 @@ import Witan
 import WitanDraw
 
 extension ScenarioDraft {
-  /// Keeps some correct members away for more epochs than a verifier remembers, or than one message can list.
-  /// Their keys or seats may change meanwhile, or a newcomer may join. Other faults would keep the epochs from passing, so they are
-  /// replaced by episodes after the return, and the adversaries wait until then.
+  /// Keeps some correct members away for more epochs than a verifier remembers, or than one message
+  /// can list. Their keys or seats may change meanwhile, or a newcomer may join. Other faults would
+  /// keep the epochs from passing, so they are replaced by episodes after the return, and the
+  /// adversaries wait until then.
   mutating func drawAbsence(_ draw: inout Draw) {
     guard draw.chance(profile.share(of: .longAbsence)), allowsOperations, scenario.replicas <= 7,
       scenario.application.isStore, scenario.weights.isEmpty, dying.isEmpty, damaged.isEmpty,

@@ -2,8 +2,8 @@ import Witan
 import WitanDraw
 
 extension ScenarioDraft {
-  /// Leaves one correct replica alone with the liars for a while. They help the others to move on, and keep the
-  /// victim behind, so that it depends on their word.
+  /// Leaves one correct replica alone with the liars for a while. They help the others to move on,
+  /// and keep the victim behind, so that it depends on their word.
   mutating func drawIsolation(_ draw: inout Draw) {
     let correct = (0..<scenario.replicas).filter { !unreliable.contains($0) }
     guard scenario.cast.contains(Liar.name), draw.chance(0.5), let victim = draw.pick(correct)
@@ -22,8 +22,8 @@ extension ScenarioDraft {
     }
   }
 
-  /// Adds faults that follow each other, each about as long as a view time-out. Independent faults rarely leave a
-  /// replica behind, or alone with a lock, just when the next one strikes.
+  /// Adds faults that follow each other, each about as long as a view time-out. Independent faults
+  /// rarely leave a replica behind, or alone with a lock, just when the next one strikes.
   mutating func drawEpisodes(_ draw: inout Draw) {
     guard draw.chance(profile.share(of: .episodes)), !hasFloods, scenario.judge != .real else {
       return
@@ -37,8 +37,9 @@ extension ScenarioDraft {
       mayWipe: unreliable.isEmpty && scenario.checkpoint <= 8 && !isCustom, &draw)
   }
 
-  mutating func addEpisodes(for victim: Int, from begins: Micros, mayWipe: Bool, _ draw: inout Draw)
-  {
+  mutating func addEpisodes(
+    for victim: Int, from begins: Micros, mayWipe: Bool, _ draw: inout Draw
+  ) {
     let pace = (Micros.milliseconds(200) + latency * 16).rawValue / 1_000
     let all = Array(0..<scenario.machines)
     var mayWipe = mayWipe

@@ -2,8 +2,9 @@ import Witan
 import WitanDraw
 
 extension ScenarioDraft {
-  /// Load for several turns. A turn costs as many blocks as fit into it, so the view time-out is short,
-  /// and fast networks, large clusters, expensive features and users' applications are left out.
+  /// Load for several turns. A turn costs as many blocks as fit into it, so the view time-out is
+  /// short, and fast networks, large clusters, expensive features and users' applications are left
+  /// out.
   mutating func drawSustainedLoad(_ draw: inout Draw) {
     guard draw.chance(profile.share(of: .sustainedLoad)), scenario.replicas <= 7, !hasFloods,
       latency > .milliseconds(2), scenario.judge == .none, scenario.signatures == .simulated,
@@ -37,8 +38,8 @@ extension ScenarioDraft {
 
   /// Replaces the faults by a straggler: a correct member that hears nothing until it has left the
   /// view alone, and whose messages are then mostly lost for a while. The unreliable members only
-  /// help to agree on blocks, so that checkpoints need its votes. Other faults would end the view for
-  /// all.
+  /// help to agree on blocks, so that checkpoints need its votes. Other faults would end the view
+  /// for all.
   mutating func drawStraggler(_ draw: inout Draw) {
     let all = 0..<scenario.replicas
     guard draw.chance(min(profile.share(of: .strategy), profile.share(of: .cut)) / 2),
@@ -81,7 +82,8 @@ extension ScenarioDraft {
     if draw.chance(profile.share(of: .directDelivery)) { scenario.delivery = .direct }
   }
 
-  /// The forms of proposals and checkpoints that a real network uses only under a load that is too slow to simulate.
+  /// The forms of proposals and checkpoints that a real network uses only under a load that is too
+  /// slow to simulate.
   mutating func drawThresholds(_ draw: inout Draw) {
     if draw.chance(profile.share(of: .digests)) { scenario.digestThreshold = 0 }
     if draw.chance(profile.share(of: .runs)) { scenario.runThreshold = draw.integer(in: 0...2) }

@@ -2,13 +2,15 @@ import Witan
 import WitanDraw
 
 extension ScenarioDraft {
-  /// Whether changes of the network take a bearable time, and keep the scenario within the fault bound.
+  /// Whether changes of the network take a bearable time, and keep the scenario within the fault
+  /// bound.
   var allowsOperations: Bool {
     !isCustom && scenario.checkpoint <= 8 && scenario.replicas <= 13 && !hasFloods
       && !scenario.cast.contains(FormerMember.name) && !scenario.features.contains(.shortMemory)
   }
 
-  /// Changes, upgrades, bugs and operators' mistakes. Unlike other faults, they ignore the fault bound.
+  /// Changes, upgrades, bugs and operators' mistakes. Unlike other faults, they ignore the fault
+  /// bound.
   mutating func drawOperations(_ draw: inout Draw) {
     guard allowsOperations else { return }
     if draw.chance(profile.share(of: .governance)) { drawChanges(&draw) }
@@ -83,6 +85,25 @@ extension ScenarioDraft {
     scenario.faults.sort { $0.begins < $1.begins }
   }
 
+  /// Followers, with faults of their own. The reserve follows too, until it gets its seats.
+  mutating func drawFollowers(_ draw: inout Draw) {
+    guard draw.chance(profile.share(of: .followers)), !isCustom, scenario.replicas <= 13,
+      !scenario.cast.contains(FormerMember.name), scenario.machines == scenario.names
+    else { return }
+    let first = scenario.names
+    scenario.followers = exchange(&scenario.reserve, with: 0) + draw.integer(in: 1...3)
+    for node in first..<scenario.names where draw.chance(0.6) {
+      let begins = moment(&draw)
+      let effects: [Fault.Effect] = [
+        .crash([node]), .pause([node]), .damage([node]), .slowDisk([node], .milliseconds(20)),
+        .cut(from: NodeSet(0..<node), to: [node]),
+      ]
+      guard let effect = draw.pick(effects) else { continue }
+      add(effect, from: begins, until: effect.isMomentary ? nil : end(of: begins, &draw))
+    }
+    scenario.faults.sort { $0.begins < $1.begins }
+  }
+
   private mutating func drawMistakes(_ draw: inout Draw) {
     for _ in 0..<draw.integer(in: 1...2) {
       let operation = draw.pick([Fault.Operation.wipe, .wipe, .rollBack, .misplace]) ?? .wipe
@@ -103,7 +124,8 @@ extension ScenarioDraft {
 }
 
 extension Scenario {
-  /// Adds the change to a revision. Machines install it before, after, or only when the faults are healed.
+  /// Adds the change to a revision. Machines install it before, after, or only when the faults are
+  /// healed.
   package mutating func drawUpgrade(to revision: Int, within span: Micros, _ draw: inout Draw) {
     func moment(_ draw: inout Draw) -> Micros {
       .milliseconds(draw.integer(in: 0...span.rawValue / 1_000))

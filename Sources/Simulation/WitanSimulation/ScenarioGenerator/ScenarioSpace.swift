@@ -2,7 +2,8 @@ import Witan
 import WitanDraw
 import WitanText
 
-/// The scenarios from which a property, a campaign or the fuzzer draws. Whatever isn't given is random.
+/// The scenarios from which a property, a campaign or the fuzzer draws. Whatever isn't given is
+/// random.
 ///
 /// ```swift
 /// let space = try ScenarioSpace(replicas: 10, faulty: 3, loss: 0...0.2)
@@ -12,7 +13,8 @@ public struct ScenarioSpace: Hashable, Sendable {
   public let profile: Profile
   /// The number of members at the start.
   public private(set) var replicas: Int?
-  /// The number of those that are Byzantine. All members then have the same voting power at the start.
+  /// The number of those that are Byzantine. All members then have the same voting power at the
+  /// start.
   public private(set) var faulty: Int?
   /// The probability that a message is lost.
   public private(set) var loss: ClosedRange<Double>?
@@ -49,7 +51,8 @@ public struct ScenarioSpace: Hashable, Sendable {
     self.loss = loss
   }
 
-  /// The scenario with a seed. It runs one of the catalogue's applications, and may use its adversaries.
+  /// The scenario with a seed. It runs one of the catalogue's applications, and may use its
+  /// adversaries.
   public func scenario(seed: UInt64, in catalogue: Catalogue = Catalogue()) -> Scenario {
     var draw = Draw(seed: seed)
     return Scenario(drawing: &draw, from: self, in: catalogue)

@@ -6,13 +6,13 @@ package struct Arena: Sendable {
   package let goal: StrategySearch.Goal
   /// The number of replicas; nil is seven, or four with or without deposits or new members.
   package var replicas: Int?
-  /// The cluster to attack, with its faults; nil if clusters are drawn. Its adversaries are the first
-  /// attack that is tried.
+  /// The cluster to attack, with its faults; nil if clusters are drawn. Its adversaries are the
+  /// first attack that is tried.
   package var cluster: Scenario?
   /// The costs of drawn clusters.
   package var costs = Costs.measured
 
-  /// More rules are rarely understood, and make runs slow.
+  /// An attack with more rules is hard to understand and slow to run.
   private static let ruleLimit = 6
 
   package init(_ goal: StrategySearch.Goal) { self.goal = goal }

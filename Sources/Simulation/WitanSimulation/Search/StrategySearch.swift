@@ -101,8 +101,8 @@ package struct StrategySearch: Sendable {
   private var niches: [Niche] = []
   private var indexes: [UInt64: Int] = [:]
   private var efforts: [Weight: (runs: Double, events: Double)] = [:]
-  /// The scenarios that run first: the given attack, and those that were just kept, each without one
-  /// of its rules.
+  /// The scenarios that run first: the given attack, and those that were just kept, each without
+  /// one of its rules.
   private var urgent: [Scenario] = []
   private var draw: Draw
 

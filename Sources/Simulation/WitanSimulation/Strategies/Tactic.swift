@@ -1,7 +1,7 @@
 import Witan
 
 /// One way to deviate from the protocol. With its conditions it is a rule (an ``AdversaryRole``),
-/// and the rules of a machine are its strategy. See `Documentation/Test/Strategies.md`.
+/// and the rules of a machine are its strategy. See `Documentation/Test/Fuzzing.md`.
 public enum Tactic: Hashable, Sendable {
   /// Doesn't send these messages.
   case omit(MessageKinds)

@@ -3,8 +3,8 @@ import Witan
 /// A priority queue of events by virtual time. Events at the same time are returned in the order in
 /// which they were scheduled.
 ///
-/// It is a radix heap (Ahuja et al., 1990). A later event waits in the bucket for the highest bit in
-/// which its time differs from the present. When the time of a bucket comes, its events move to
+/// It is a radix heap (Ahuja et al., 1990). A later event waits in the bucket for the highest bit
+/// in which its time differs from the present. When the time of a bucket comes, its events move to
 /// lower buckets, in order.
 struct EventQueue: Sendable {
   private typealias Entry = (time: UInt64, ticket: UInt64)
@@ -62,8 +62,8 @@ struct EventQueue: Sendable {
       // A burst passes through many buckets, and shouldn't leave its memory in each.
       buckets[bucket].removeAll(keepingCapacity: buckets[bucket].count < 1 << 16)
     }
-    count = count - 1
-    taken = taken + 1
+    count -= 1
+    taken += 1
     return (Micros(present), due[taken - 1])
   }
 }

@@ -34,7 +34,7 @@ struct ScheduledEvent: Equatable, Sendable {
     case acquaintance
     /// A node's discovery round is due. The number is the node's life.
     case discovery
-    /// A follower comes (1) or goes (0).
+    /// A listener comes (1) or goes (0).
     case churn
     /// A core has verified a packet. The number is the packet's index.
     case verified

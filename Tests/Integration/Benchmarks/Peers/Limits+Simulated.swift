@@ -22,8 +22,8 @@ extension Limits {
     }
     section.add(
       """
-      Each member has four cores, 1 Gbit/s, and the costs `\(prices)`. Messages take 30 to 70 ms. A burst of bundles
-      arrives at once, and is timed until all members have executed it. Checkpoints cost nothing here, and `minimum-view-timeout` is a
+      Each member has four cores, 1 Gbit/s, and the costs `\(prices)`. Messages take 30 to 70 ms. Up to 200 bundles
+      are in flight, and are timed until all members have executed them. Checkpoints and the clients' links cost nothing here, and `minimum-view-timeout` is a
       minute. The last column is calculated: the limit of a leader that sent whole blocks instead of digests.
       """)
     let rows = results.map {
@@ -68,8 +68,8 @@ extension Limits {
     var observations: [Observation] = []
     while executed < requests * size {
       try require(cluster.now < .minutes(1), "\(size) members don't execute the requests")
-      // Clients have room for this many at each replica.
-      while sent < min(requests, executed / size + 500) {
+      // One key has room for this many at each replica, and nothing repeats a refused request.
+      while sent < min(requests, executed / size + 200) {
         cluster.submit(.put(key: [1], value: [UInt8](repeating: 1, count: bytes)))
         sent += 1
         cluster.run(for: 100)

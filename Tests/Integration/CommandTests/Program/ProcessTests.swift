@@ -51,10 +51,7 @@ struct ProcessTests {
     for command in Program.witan.syntax.tree {
       for example in command.examples where example.line.hasPrefix("witan ") {
         let plain = example.line.prefix { !"|><&".contains($0) }
-        // Examples contain placeholders for long values.
-        let words = plain.split(separator: " ").dropFirst().map {
-          ["KEY", "ROOT"].contains($0) ? String(repeating: "0", count: 64) : String($0)
-        }
+        let words = plain.split(separator: " ").dropFirst().map(String.init)
         var path = ["witan"]
         _ = try Program.witan.resolve(words, &path)
       }

@@ -20,14 +20,6 @@ struct ProofCommandTests {
     try folder.write(text, to: name)
   }
 
-  /// Writes the same key each time.
-  private func writeKey() throws -> String {
-    let key = folder.path("my.key")
-    try KeyFile.write(
-      try #require(Ed25519.SecretKey(seed: [UInt8](repeating: 3, count: 32))), to: key)
-    return key
-  }
-
   private func witan(_ arguments: [String]) throws -> ProcessRun {
     try ProcessRun(ProcessCluster.witan, arguments)
   }

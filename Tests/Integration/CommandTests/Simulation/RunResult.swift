@@ -42,8 +42,8 @@ struct RunResult: Decodable {
   let messages: Int
   let bytes: Int
   let gossiped: Int
-  let followers: Int
-  let following: Int
+  let listeners: Int
+  let listening: Int
   let virtualMillis: Double
   let finalityMillis: Finality
   let digest: String

@@ -61,12 +61,12 @@ struct SimulateTests {
       wrong.code == .usage && wrong.errors.contains("--judge real: "))
   }
 
-  @Test func `replicas agree over gossip, and followers receive the blocks`() throws {
-    let session = Session(line: "simulate --json --followers 9 --blocks 4")
+  @Test func `replicas agree over gossip, and listeners receive the blocks`() throws {
+    let session = Session(line: "simulate --json --listeners 9 --blocks 4")
     let result = try RunResult(session)
     #expect(session.code == .success && result.gossiped > 0)
-    #expect(result.followers == 9 && result.following > 0)
-    let text = Session(line: "simulate --followers 9 --blocks 4").output
+    #expect(result.listeners == 9 && result.listening > 0)
+    let text = Session(line: "simulate --listeners 9 --blocks 4").output
     #expect(text.contains(" messages forwarded"))
     #expect(text.contains("9 of 9 online"))
   }

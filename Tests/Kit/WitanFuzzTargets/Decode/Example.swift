@@ -97,6 +97,10 @@ enum Example {
         network.seal(.fetchRequests, MissingRequests(indices: [0]), sequence: 1, by: 1)),
       .block(network.seal(.block, blocks[0], sequence: 1, by: 2)),
       .decision(network.seal(.decision, decision, sequence: 1, by: 2)),
+      .feed(
+        network.seal(
+          .feed, Feed(.subscribe(.init(received: 0, limit: 9)), by: network.signers[2].publicKey),
+          by: 2)),
       .fetchState(
         network.seal(
           .fetchState, pageQuery, sequence: 1, by: 3)),

@@ -51,5 +51,5 @@ extension Example {
   }
 
   static let measuredRuling = MeasuredRuling(
-    Ruling(.proved, resources: 512, size: 40), wall: .milliseconds(3))
+    Ruling(.proved, resources: 512, size: 40), wallTime: .milliseconds(3))
 }

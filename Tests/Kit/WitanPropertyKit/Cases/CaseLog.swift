@@ -15,8 +15,6 @@ final class CaseLog: Sendable {
     var failures: [Failure] = []
     /// The step that was running, to explain a trap or a hang.
     var activity: String?
-    /// Text for the end of the report.
-    var epilogue: String?
     /// Values that must be the same in another process.
     var outputs: [Output] = []
     fileprivate var depth = 0
@@ -117,12 +115,6 @@ extension Draw {
     guard let log, log.isExplaining else { return }
     let text = text()
     log.update { $0.activity = text }
-  }
-
-  package func endReport(with text: @autoclosure () -> String) {
-    guard let log, log.isExplaining else { return }
-    let text = text()
-    log.update { $0.epilogue = text }
   }
 
   /// Runs the case in a second process as well, where it must produce the same value.

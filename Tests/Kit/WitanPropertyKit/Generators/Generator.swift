@@ -1,5 +1,4 @@
 import WitanDraw
-
 @_exported import WitanDraw
 
 /// A function from random choices to values.
@@ -104,14 +103,6 @@ extension Draw {
     let value = try spanned(generator)
     log.recordDrawn(name, value)
     return value
-  }
-
-  /// Draws a value that the report doesn't show.
-  package mutating func unreported<Value>(_ generator: Generator<Value>) throws -> Value {
-    let log = companion as? CaseLog
-    log?.enter()
-    defer { log?.leave() }
-    return try spanned(generator)
   }
 
   /// Draws a part of another value.

@@ -14,7 +14,6 @@ public struct PropertyReport: Sendable, CustomStringConvertible {
     public var shrinks = 0
     /// Whether shrinking finished within its limits.
     public var isMinimal = false
-    var epilogue: String?
 
     /// The choices as a word for `.replay`.
     public var token: String? { choices?.token }
@@ -65,7 +64,6 @@ public struct PropertyReport: Sendable, CustomStringConvertible {
     lines.append("Seed:   WITAN_SEED=\(seed)")
     lines.append("Replay: @Test(.replay(\"\(token)\"\(selection)))")
     lines.append("Save:   \(key): \(token)")
-    if let epilogue = failed.epilogue { lines.append(epilogue) }
     return lines.joined(separator: "\n")
   }
 }
@@ -73,7 +71,6 @@ public struct PropertyReport: Sendable, CustomStringConvertible {
 extension PropertyReport.FailedCase {
   init(_ failure: Failure, _ choices: Choices, explainedBy result: CaseResult) {
     self.init(failure: failure, choices: choices, drawn: result.log.drawn, notes: result.log.notes)
-    epilogue = result.log.epilogue
     result.stack?.explain(&self.failure)
     if [.trap, .hang].contains(failure.kind), let activity = result.log.activity {
       self.failure.message += ", \(activity)"

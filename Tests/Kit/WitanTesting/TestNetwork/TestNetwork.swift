@@ -171,7 +171,7 @@ public final class TestNetwork {
 
   // MARK: Receiving
 
-  func number(of topic: String) throws(Unusable) -> Topic {
+  func number(of topic: String) throws(TopicError) -> Topic {
     let index: Int
     if let known = topics.firstIndex(of: topic) {
       index = known

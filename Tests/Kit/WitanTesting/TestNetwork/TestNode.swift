@@ -105,7 +105,7 @@ public struct TestMessage: Hashable, Sendable {
 
 extension TestNetwork {
   /// A limit of the network.
-  public enum Unusable: Error, Hashable, Sendable, CustomStringConvertible {
+  public enum TopicError: Error, Hashable, Sendable, CustomStringConvertible {
     /// There are too many topics.
     case tooManyTopics
 

@@ -14,14 +14,15 @@ struct WorkedClaimsTests {
       $0.hasSuffix(".smt2")
     }.sorted()
 
-  @Test func `the page lists thirty claims with all kinds of outcome`() throws {
+  @Test func `there are thirty claims with all outcomes, and the page names eight`() throws {
     #expect(Self.names.count == 30)
     var ends: Set<String> = []
     for name in Self.names { ends.insert(try expected(of: name)) }
     #expect(ends == ["proved", "refuted", "undecided"])
     let page = try String(
-      contentsOf: URL(inRepository: "Sources/Documentation/Build/WorkedClaims.md"), encoding: .utf8)
-    for name in Self.names { #expect(page.contains("`\(name)`")) }
+      contentsOf: URL(inRepository: "Sources/Documentation/Build/Claims.md"), encoding: .utf8)
+    let named = Self.names.filter { page.contains("`\($0)`") }
+    #expect(named.count == 8)
   }
 
   @Test(arguments: names) func `the ruling is the documented one`(_ name: String) throws {

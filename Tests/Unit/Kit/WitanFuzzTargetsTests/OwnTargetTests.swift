@@ -74,7 +74,7 @@ struct OwnTargetTests {
   @Test("The article's code compiles")
   func article() throws {
     let here = URL(filePath: #filePath)
-    let article = URL(inRepository: "Sources/Documentation/Test/YourOwnTarget.md")
+    let article = URL(inRepository: "Sources/Documentation/Test/Fuzzing.md")
     func marked(_ file: URL) throws -> Substring? {
       let parts = try String(contentsOf: file, encoding: .utf8)
         .split(separator: "<!-- target -->", omittingEmptySubsequences: false)

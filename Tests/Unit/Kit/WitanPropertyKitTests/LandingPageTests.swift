@@ -4,7 +4,7 @@ import WitanDraw
 import WitanPropertyKit
 import WitanTestSupport
 
-// The code of the landing page.
+// The first samples of Documentation/Test/Properties.md.
 
 // page
 @Test func `sorting orders the elements and keeps them all`() {
@@ -71,12 +71,9 @@ struct StackSpecification: Specification {
 struct LandingPageTests {
   @Test func `the landing page's code compiles`() throws {
     let here = URL(filePath: #filePath)
-    let folder = URL(inRepository: "Tests/Kit")
-    let page = try String(
-      contentsOf: folder.appending(
-        path: "WitanPropertyKit/WitanPropertyKit.docc/WitanPropertyKit.md"),
-      encoding: .utf8)
-    let shown = page.components(separatedBy: "```swift\n").dropFirst().map {
+    let guide = URL(inRepository: "Sources/Documentation/Test/Properties.md")
+    let page = try String(contentsOf: guide, encoding: .utf8)
+    let shown = page.components(separatedBy: "```swift\n").dropFirst().prefix(3).map {
       $0.components(separatedBy: "```")[0]
     }
     let source = try String(contentsOf: here, encoding: .utf8)

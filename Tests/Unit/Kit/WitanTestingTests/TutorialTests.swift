@@ -73,12 +73,12 @@ func attackSortedGuestList() async throws {
 @Suite(.property { $0.isSaving = false }) struct TutorialTests {
   @Test func `the tutorial shows this code`() throws {
     let here = URL(filePath: #filePath)
-    let page = URL(inRepository: "Sources/Documentation/Test/BreakItFixIt.md")
+    let page = URL(inRepository: "Sources/Documentation/Test/Attacks.md")
     let shown = try String(contentsOf: page, encoding: .utf8).components(separatedBy: "```swift\n")
       .dropFirst().map { $0.components(separatedBy: "```")[0] }
     let compiled = try String(contentsOf: here, encoding: .utf8).components(
       separatedBy: "// page\n")
-    #expect(shown == Array(compiled[1...3]))
+    for sample in compiled[1...3] { #expect(shown.contains(sample)) }
   }
 
   @Test func `break it`() async {

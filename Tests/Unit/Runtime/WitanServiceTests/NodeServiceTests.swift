@@ -78,6 +78,14 @@ struct NodeServiceTests {
       #expect(method.result.accepts(result), "\(method.name): \(result.text)")
       #expect((result == nil) == (method.name == "ledger_getClaim"))
     }
+    var stranger = client
+    stranger.token = nil
+    let open = service.methods.map(\.name).filter { name in
+      name.hasPrefix("node_")
+        && (try? stranger.call(name, arguments[name].map { [$0] } ?? [])) != .none
+    }
+    #expect(
+      open.sorted() == ["node_getAlerts", "node_getHealth", "node_getMetrics", "node_getStatus"])
     running.cancel()
     try await running.value
     #expect(throws: Diagnostic.self) { try client.call("node_getStatus") }

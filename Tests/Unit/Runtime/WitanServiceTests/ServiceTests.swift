@@ -17,9 +17,9 @@ struct ServiceTests {
     offer.methods = [
       RPCMethod(
         "add", "", [.init("a", .integer(0...9), ""), .init("b", .count, default: 1, "")],
-        returns: .count
+        returns: .count, needsToken: false
       ) { .count($0.count("a") + $0.count("b")) },
-      RPCMethod("change", "", returns: .flag, needsToken: true) { _ in true },
+      RPCMethod("change", "", returns: .flag) { _ in true },
     ]
     change(&configuration, &offer)
     return Service(offer, configuration)
@@ -59,7 +59,7 @@ struct ServiceTests {
     }
   }
 
-  @Test func `a method that changes state needs the token`() throws {
+  @Test func `a method needs the token unless it says otherwise`() throws {
     let guarded = service { configuration, _ in configuration.token = Self.token }
     #expect(try call(guarded, "change", token: Self.token) == "true")
     for token in [nil, "", Self.token + "0"] {

@@ -120,14 +120,25 @@ struct IncidentTests {
       try Cluster(succeeding: cluster, by: succession).genesis.timestamp <= Timestamp(cluster.now))
   }
 
-  @Test func `a member rejoins an idle network within a minute, which then falls silent`() throws {
-    var configuration = Cluster.Configuration()
-    (configuration.parameters, configuration.watch) = (Parameters(), [])
+  @Test(arguments: [
+    Fault.Effect.operate(.wipe, [0]), .operate(.wipe, [3]),
+    .reconfigure([.init(0), .init(1), .init(2), .init(3, hasNewKey: true)]),
+  ])
+  func
+    `at a round trip of 250 ms, a member has its seat again within 20 s, and the network falls silent`(
+      effect: Fault.Effect
+    ) throws
+  {
+    var configuration = try Scenario(parsing: "latency fixed:125ms").configuration
+    configuration.parameters = Parameters()
+    configuration.watch = []
     var cluster = try Cluster(configuration)
-    cluster.plan([Fault(.operate(.wipe, [3]), from: .seconds(1))])
-    cluster.run(for: .seconds(60))
+    cluster.plan([Fault(effect, from: .seconds(1))])
+    cluster.run(for: .seconds(21))
     let last = cluster.executedByAll
-    #expect(last > 0 && cluster.replica(at: 3).hasSeat)
+    #expect(
+      last > 0 && cluster.governance.pending == nil
+        && (0..<4).allSatisfy { cluster.replica(at: $0).hasSeat })
     cluster.run(for: .seconds(20))
     #expect(cluster.executedByAll == last)
   }

@@ -71,4 +71,15 @@ struct KeyRotationTests {
     cluster.run(for: .seconds(60))
     #expect(cluster.replicas[0].executed == before)
   }
+
+  @Test(arguments: [StatementKind.prePrepare, .block, .decision, .chunk, nil])
+  func `a replaced key learns of the change, but gets no requests or pages`(kind: StatementKind?)
+    throws
+  {
+    let keys = (0..<2).map { SimulatedAuthority(seed: 1).signer($0).publicKey }
+    var rule = MemberKeys([Member(id: 0, key: keys[0])])
+    rule.admit([Member(id: 0, key: keys[1])])
+    #expect(keys.map { rule.owner(of: $0)?.standing.allowsSending(kind) } == [false, true])
+    #expect(rule.owner(of: keys[0])?.standing.allowsSending(.manifest) == true)
+  }
 }

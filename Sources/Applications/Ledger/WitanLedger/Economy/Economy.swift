@@ -36,7 +36,8 @@ public struct Economy: Equatable, Sendable, CanonicalAsCBOR {
   public var term: Duration = .hours(1)
   /// The time at which the emission schedule begins.
   public var start: Timestamp = 0
-  /// The emission schedule, by ascending time. By default it halves each year, and ends after three.
+  /// The emission schedule, by ascending time. By default it halves each year, and ends after
+  /// three.
   public var emission: [Emission] = zip(UInt64(0)..., [100, 50, 25, 0]).map {
     Emission(from: $0 * 31_536_000, perSecond: .tokens($1))
   }

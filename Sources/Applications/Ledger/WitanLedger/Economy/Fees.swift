@@ -4,8 +4,8 @@ import WitanProofs
 /// The prices of solver work and of permanent state. Fees are burnt, so that a leader can't pay
 /// them to itself.
 public struct Fees: Equatable, Sendable, Codable {
-  /// The price of a million units of difficulty. A claim earns at most twice what it has cost, so holders
-  /// of less than half of the stake lose by submitting claims for the sake of the reward.
+  /// The price of a million units of difficulty. A claim earns at most twice what it has cost, so
+  /// holders of less than half of the stake lose by submitting claims for the sake of the reward.
   public var work: Amount = .tokens(5)
   /// The price of a new account, paid by the sender of its first transfer.
   public var account: Amount = .tokens(1)

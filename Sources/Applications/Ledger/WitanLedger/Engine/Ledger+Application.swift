@@ -7,7 +7,8 @@ extension Ledger.Rules: AdmissionPolicy {
   }
 
   /// Whether all operations of a request are valid ledger operations. A request may contain one
-  /// ring signature or counterexample, because verifying it may take as long as hundreds of signatures.
+  /// ring signature or counterexample, because verifying it may take as long as hundreds of
+  /// signatures.
   public func admits(_ request: Request, in state: Snapshot) -> Bool {
     // Only the canonical encoding, by whose first bytes later checks recognise claims.
     let operations = try? request.commands.map { try LedgerOperation(decoding: $0) }
@@ -15,7 +16,8 @@ extension Ledger.Rules: AdmissionPolicy {
       && request.commands.count(where: LedgerOperation.needsVerification) <= 1
   }
 
-  /// Checks the rules for a block as a whole: no conflicting claims, and no more than the block's budget.
+  /// Checks the rules for a block as a whole: no conflicting claims, and no more than the block's
+  /// budget.
   public func validate(_ block: Block, in state: Snapshot) -> Verdict {
     let fault = network?.examiner.jointFault(in: block.requests)
     return fault.map { .invalid($0.reason) } ?? .valid

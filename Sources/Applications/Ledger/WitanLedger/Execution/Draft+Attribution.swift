@@ -33,7 +33,7 @@ extension Draft {
 }
 
 extension Ledger {
-  /// The maximum number of ring signatures and counterexamples in a block. Verifying one may take as long as
-  /// hundreds of signatures.
+  /// The maximum number of ring signatures and counterexamples in a block. Verifying one may take
+  /// as long as hundreds of signatures.
   static let verificationLimit = 16
 }

@@ -5,8 +5,8 @@ import Witan
 /// Settling a claim fixes its reward and each member's share of it. A share is paid for that
 /// member's verdict or not at all, so leaving out a verdict gains nothing.
 extension Draft {
-  /// Settles a claim once a quorum has given verdicts, or adds verdicts to a settled one. Verdicts on a
-  /// proved claim wait for their quorum, so that each validator can submit its own.
+  /// Settles a claim once a quorum has given verdicts, or adds verdicts to a settled one. Verdicts
+  /// on a proved claim wait for their quorum, so that each validator can submit its own.
   mutating func settle(
     _ certificate: VerdictCertificate, _ events: inout [Ledger.Event], in context: Context
   ) throws(LedgerRefusal) {
@@ -59,8 +59,8 @@ extension Draft {
 
   /// Pays back a claim's deposit without its cost, and returns the most that the claim may earn.
   ///
-  /// Padding can raise a difficulty beyond what the deposit covers. With a reward of at most twice the cost, a
-  /// member with less than half of the stake still gets back less than it has burnt.
+  /// Padding can raise a difficulty beyond what the deposit covers. With a reward of at most twice
+  /// the cost, a member with less than half of the stake still gets back less than it has burnt.
   private mutating func closeDeposit(
     for outcome: ClaimOutcome, in context: Context
   ) throws(LedgerRefusal) -> Amount {
@@ -138,11 +138,11 @@ extension Draft {
 }
 
 extension EpochMembers {
-  /// The outcome of verdicts of different members, or nil without a quorum. A recorded claim is proved, because a
-  /// quorum has voted for its block.
+  /// The outcome of verdicts of different members, or nil without a quorum. A recorded claim is
+  /// proved, because a quorum has voted for its block.
   ///
-  /// The difficulty is the median by voting power. Faulty members have less than half of any quorum, so they
-  /// can't move it beyond the range of the correct ones.
+  /// The difficulty is the median by voting power. Faulty members have less than half of any
+  /// quorum, so they can't move it beyond the range of the correct ones.
   fileprivate func outcome(of verdicts: [SignedOutcome], isRecorded: Bool) -> ClaimOutcome? {
     for finding in [ClaimOutcome.Finding.proved, .refuted] {
       let counted = verdicts.filter { isRecorded || $0.outcome.finding == finding }

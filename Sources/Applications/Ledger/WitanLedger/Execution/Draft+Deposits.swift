@@ -49,8 +49,8 @@ extension Draft {
   }
 
   /// Uses the client's deposit for an operation, and pays back what exceeds the required amount.
-  /// Returns the deposit's block and time, and the amount that the caller must release: zero after the first
-  /// use.
+  /// Returns the deposit's block and time, and the amount that the caller must release: zero after
+  /// the first use.
   mutating func useDeposit(
     for operation: LedgerOperation, in context: Context
   ) throws(LedgerRefusal) -> (since: SequenceNumber, paidAt: Timestamp, held: Amount) {
@@ -76,13 +76,15 @@ extension LedgerOperation {
 }
 
 extension Ledger {
-  /// The deposit that must be executed before a client sends a claim, or a report that is to earn a bounty.
+  /// The deposit that must be executed before a client sends a claim, or a report that is to earn a
+  /// bounty.
   public func deposit(for operation: LedgerOperation, by client: PublicKey) -> LedgerOperation {
     .deposit(
       commitment: operation.commitment(by: client), amount: operation.requiredDeposit(economy.fees))
   }
 
-  /// Whether the client has an account or is a validator, and has a deposit for each operation that needs the solver.
+  /// Whether the client has an account or is a validator, and has a deposit for each operation that
+  /// needs the solver.
   public func isPaid(_ request: Request) -> Bool {
     let client = request.client
     if economy.fees.account > 0,

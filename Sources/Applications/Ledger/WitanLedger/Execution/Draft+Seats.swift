@@ -24,9 +24,9 @@ extension Draft {
     return try epochMembers()
   }
 
-  private mutating func update(_ id: ReplicaID, _ change: (inout Validator) -> Void)
-    throws(LedgerRefusal)
-  {
+  private mutating func update(
+    _ id: ReplicaID, _ change: (inout Validator) -> Void
+  ) throws(LedgerRefusal) {
     var validator = try validator(id)
     change(&validator)
     try set(.validator(id), .validator(validator))
@@ -42,7 +42,8 @@ extension Draft {
     let former = try chosenMembers()
     let isNew = { (id: ReplicaID) in members.index(of: id) == nil && former.index(of: id) == nil }
     var validators: [Validator] = []
-    // A change waits for all its newcomers. A stream of absent ones could otherwise hold it up for ever.
+    // A change waits for all its newcomers. A stream of absent ones could otherwise hold it up for
+    // ever.
     for id in try roster() where former.seats == members.seats || !isNew(id) {
       validators.append(try validator(id))
     }
@@ -97,7 +98,8 @@ extension Draft {
         validator.isSuspended = false
         validator.isRemoved = false
       } else if validator.owner == validator.key, try record(.validatorKey(member.key)) == nil {
-        // A stolen key must neither keep the stake that it owned, nor unstake it at the last moment.
+        // A stolen key must neither keep the stake that it owned, nor unstake it at the last
+        // moment.
         validator.owner = member.key
         for part in validator.leaving where part.due == nil {
           validator.stake = try validator.stake.plus(part.amount)
@@ -117,13 +119,14 @@ extension Draft {
 
   // MARK: Roll calls
 
-  /// Records a member's answer to the open roll call, or a late one to the last. A quorum's answers close it.
+  /// Records a member's answer to the open roll call, or a late one to the last. A quorum's answers
+  /// close it.
   ///
-  /// Correct members answer only after a term by their own clocks. So neither a leader's timestamps nor a
-  /// halt of the network can make a member miss several roll calls at once.
-  mutating func attend(_ number: UInt64, _ events: inout [Ledger.Event], in context: Context)
-    throws(LedgerRefusal)
-  {
+  /// Correct members answer only after a term by their own clocks. So neither a leader's timestamps
+  /// nor a halt of the network can make a member miss several roll calls at once.
+  mutating func attend(
+    _ number: UInt64, _ events: inout [Ledger.Event], in context: Context
+  ) throws(LedgerRefusal) {
     let members = try epochMembers()
     guard case .name(let id)? = try record(.validatorKey(context.client)),
       members.index(of: id) != nil, try validator(id).key == context.client
@@ -183,7 +186,8 @@ extension Economy {
 }
 
 extension Ledger {
-  /// The members that the present stakes call for. Nil if these are the present ones, or no validator qualifies.
+  /// The members that the present stakes call for. Nil if these are the present ones, or no
+  /// validator qualifies.
   public var nextMembers: [Member]? {
     let members = economy.members(among: (try? validators()) ?? [])
     let present = try? epochMembers()?.seats

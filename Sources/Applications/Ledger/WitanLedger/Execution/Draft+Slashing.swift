@@ -97,8 +97,8 @@ extension Draft {
     try report(Offence(evidence), by: .convict(evidence), &events, in: context)
   }
 
-  /// Slashes for calling a false claim proved. No other verdict is an offence: solvers differ in their
-  /// steps, and so in what they can prove.
+  /// Slashes for calling a false claim proved. No other verdict is an offence: solvers differ in
+  /// their steps, and so in what they can prove.
   mutating func refute(
     _ verdict: SignedOutcome, on claim: Claim, by counterexample: [UInt8],
     _ events: inout [Ledger.Event], in context: Context

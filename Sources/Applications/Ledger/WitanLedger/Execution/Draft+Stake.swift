@@ -48,7 +48,8 @@ extension Draft {
     let before = validator.stake
     validator.stake = try before.plus(amount)
     if validator.isSuspended {
-      // Until the next choice has dropped it, an absent validator could keep itself chosen for ever.
+      // Until the next choice has dropped it, an absent validator could keep itself chosen for
+      // ever.
       guard !validator.isRemoved, try chosenMembers().index(of: id) == nil else { throw .suspended }
       validator.isSuspended = false
     }

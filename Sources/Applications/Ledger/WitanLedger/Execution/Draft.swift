@@ -10,7 +10,8 @@ struct Draft {
 
   private let state: Snapshot
   private var entries: [Entry] = []
-  /// Index of `entries`, used beyond `linearSearchLimit` entries; below that a linear search is faster.
+  /// Index of `entries`, used beyond `linearSearchLimit` entries; below that a linear search is
+  /// faster.
   private var indexes: [StateKey: Int] = [:]
   private static let linearSearchLimit = 16
 

@@ -41,7 +41,6 @@ extension Ledger {
     events = output.events(of: Rules.self)
     return output.replies.compactMap { LedgerReceipt($0) }
   }
-
 }
 
 extension Ledger.Rules: BlockPolicy {
@@ -131,9 +130,9 @@ extension Ledger {
       }
     }
 
-    public func apply(_ operation: LedgerOperation, in tx: inout Transaction) throws(LedgerRefusal)
-      -> Done
-    {
+    public func apply(
+      _ operation: LedgerOperation, in tx: inout Transaction
+    ) throws(LedgerRefusal) -> Done {
       if let nonce = operation.spends, conflicts.contains(.init(account: tx.sender, nonce: nonce)) {
         throw .doubleSpend
       }

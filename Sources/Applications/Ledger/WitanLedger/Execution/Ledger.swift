@@ -20,8 +20,8 @@ public struct Ledger: Sendable {
     public let scheme: SignatureScheme
     /// Checks claims, apart from what the solver decides.
     public let examiner: BlockExaminer
-    /// Whether only claims that a block has proved can be settled. Studies of rewards turn this off, and
-    /// make their claims up.
+    /// Whether only claims that a block has proved can be settled. Studies of rewards turn this
+    /// off, and make their claims up.
     public var recordsClaims = true
 
     public init(
@@ -47,7 +47,8 @@ public struct Ledger: Sendable {
     case suspended(ReplicaID)
     /// A claim's reward was issued.
     case rewarded(Amount, difficulty: UInt64)
-    /// A validator's verdict contradicted the quorum's. That lowers its accuracy, but is no offence.
+    /// A validator's verdict contradicted the quorum's. That lowers its accuracy, but is no
+    /// offence.
     case outvoted(SignedOutcome)
     /// A validator's verdict matched the quorum's.
     case confirmed(ReplicaID, claim: Digest)

@@ -38,9 +38,7 @@ public struct StateTransition: Equatable, Sendable {
   /// Records the transition that these changes make.
   public init(
     height: SequenceNumber, from state: StateMap, changes: [StateMap.Change], chain: Digest
-  )
-    throws
-  {
+  ) throws {
     let sorted = changes.sorted { $0.key.lexicographicallyPrecedes($1.key) }
     let ((before, after, sum), proof) = try state.proving { state in
       var next = state
@@ -54,9 +52,11 @@ public struct StateTransition: Equatable, Sendable {
       sum: sum)
   }
 
-  /// Records the transition between two states, which may be many blocks apart. Reads both completely.
-  public init(height: SequenceNumber, from state: StateMap, to next: StateMap, chain: Digest) throws
-  {
+  /// Records the transition between two states, which may be many blocks apart. Reads both
+  /// completely.
+  public init(
+    height: SequenceNumber, from state: StateMap, to next: StateMap, chain: Digest
+  ) throws {
     var changes: [StateMap.Change] = []
     var entries = state.entries()
     while let entry = try entries.next() {

@@ -1,10 +1,12 @@
 import Witan
 import WitanProofs
 
-/// The verdicts, reports and answers to roll calls that a validator submits by itself, as a value without I/O.
+/// The verdicts, reports and answers to roll calls that a validator submits by itself, as a value
+/// without I/O.
 ///
-/// Each operation is tried on a copy of the ledger, and sent again until the ledger has no use for it.
-/// The agent therefore needs no replies, and doesn't repeat what another validator has reported.
+/// Each operation is tried on a copy of the ledger, and sent again until the ledger has no use for
+/// it. The agent therefore needs no replies, and doesn't repeat what another validator has
+/// reported.
 public struct LedgerAgent: Sendable {
   private var waiting:
     [(operation: LedgerOperation, due: Timestamp, retry: Duration, expiry: Timestamp)] =
@@ -12,7 +14,8 @@ public struct LedgerAgent: Sendable {
   /// The open roll call, and the time at which the agent answers it.
   private var rollCall: (number: UInt64, due: Timestamp)?
 
-  /// After many verdicts it gathers the next ones for longer, because each request may cost a block.
+  /// After many verdicts it gathers the next ones for longer, because each request may cost a
+  /// block.
   private var restsUntil: Timestamp = 0
   private let batchDelay: Duration
 
@@ -27,11 +30,11 @@ public struct LedgerAgent: Sendable {
     waiting.append((operation, time, .seconds(2), time + .hours(1)))
   }
 
-  /// The operations of the validator's next request; none if nothing is due. A report travels alone, since
-  /// another one may come first, and a refusal rolls back the whole request.
-  public mutating func nextRequest(by client: PublicKey, to ledger: Ledger, at now: Timestamp)
-    -> [LedgerOperation]
-  {
+  /// The operations of the validator's next request; none if nothing is due. A report travels
+  /// alone, since another one may come first, and a refusal rolls back the whole request.
+  public mutating func nextRequest(
+    by client: PublicKey, to ledger: Ledger, at now: Timestamp
+  ) -> [LedgerOperation] {
     answerRollCall(of: ledger, at: now)
     guard now >= restsUntil else { return [] }
     let limit = ledger.network?.genesis.parameters.requestByteLimit ?? .max

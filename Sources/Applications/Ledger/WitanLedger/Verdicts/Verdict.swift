@@ -1,7 +1,8 @@
 import Witan
 import WitanProofs
 
-/// The result of checking a claim. Correct validators may differ in it, but none refutes what another has proved.
+/// The result of checking a claim. Correct validators may differ in it, but none refutes what
+/// another has proved.
 public struct ClaimOutcome: Hashable, Sendable, CodableAsBytes {
   public enum Finding: UInt8, Sendable { case refuted, proved, undecided }
 

@@ -1,7 +1,7 @@
 import Witan
 
-/// A prover, as a value without I/O. It follows the pending chain, and makes the witness of each block that a
-/// coordinator asks for.
+/// A prover, as a value without I/O. It follows the pending chain, and makes the witness of each
+/// block that a coordinator asks for.
 public struct Prover: Sendable {
   /// A coordinator's call.
   public enum Call: Hashable, Sendable {
@@ -9,7 +9,8 @@ public struct Prover: Sendable {
     case startEpoch(Epoch)
     /// Adds the transactions of the next block, by its header.
     case addTx(Epoch, RollupHeader)
-    /// Asks for the next parts of the proof. The coordinator repeats this until L1 has verified all.
+    /// Asks for the next parts of the proof. The coordinator repeats this until L1 has verified
+    /// all.
     case finalizeEpoch(Epoch)
   }
 

@@ -17,8 +17,8 @@ extension RollupValidator {
 
     /// The bytes that a peer can have checked in a slot. Useful votes and duplicates are free.
     ///
-    /// A correct peer must never reach this: it may forward two proposals and all votes of four slots, and
-    /// faulty proposers can give each validator other ones.
+    /// A correct peer must never reach this: it may forward two proposals and all votes of four
+    /// slots, and faulty proposers can give each validator other ones.
     fileprivate var budget: Int { self == .vote ? 1 << 20 : 256 << 10 }
   }
 
@@ -55,8 +55,8 @@ extension RollupValidator {
     }
   }
 
-  /// The slot of a vote whose committee L1 hasn't shown yet. Until then, any key could claim to be its proposer,
-  /// so the vote is neither counted nor forwarded.
+  /// The slot of a vote whose committee L1 hasn't shown yet. Until then, any key could claim to be
+  /// its proposer, so the vote is neither counted nor forwarded.
   private func unknownSlot(ofVote frame: [UInt8], at now: Micros) -> SlotNumber? {
     let present = table.slot(at: now)
     guard committee(of: present.next) == nil,
@@ -128,8 +128,9 @@ extension RollupValidator {
 
   // These reject only what no correct peer forwards, whatever its state.
 
-  private mutating func admit(transactions bytes: [UInt8]) -> GossipRouter<[UInt8]>.ValidationResult
-  {
+  private mutating func admit(
+    transactions bytes: [UInt8]
+  ) -> GossipRouter<[UInt8]>.ValidationResult {
     let batch = RollupTransaction.all(in: bytes)
     guard batch.allSatisfy({ $0.isSigned(for: state.chain, state.scheme) }) else { return .reject }
     let fresh = batch.filter { (try? queue.add($0, in: state)) == true }
@@ -141,10 +142,11 @@ extension RollupValidator {
     return .ignore
   }
 
-  /// A second proposal is forwarded, so that no validator blames the members that received the other one.
-  private mutating func admit(vote bytes: [UInt8], at now: Micros)
-    -> GossipRouter<[UInt8]>.ValidationResult
-  {
+  /// A second proposal is forwarded, so that no validator blames the members that received the
+  /// other one.
+  private mutating func admit(
+    vote bytes: [UInt8], at now: Micros
+  ) -> GossipRouter<[UInt8]>.ValidationResult {
     guard let vote = try? Vote(decoding: bytes) else { return .reject }
     let slot = vote.header.slot
     let present = table.slot(at: now)

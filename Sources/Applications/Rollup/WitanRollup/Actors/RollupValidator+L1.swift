@@ -26,7 +26,8 @@ extension RollupValidator {
     takePart(at: now)
   }
 
-  /// The next transaction for L1; empty if none is due. One that was lost or refused comes again if it is still needed.
+  /// The next transaction for L1; empty if none is due. One that was lost or refused comes again if
+  /// it is still needed.
   public mutating func nextCalls(at now: Micros) -> [ContractCall] {
     guard let status else { return [] }
     let present = table.slot(at: now)
@@ -89,8 +90,8 @@ extension RollupValidator {
     return calls
   }
 
-  /// The coordinator's next call to its prover. It acts during its epoch and the next, and includes the blocks
-  /// that earlier coordinators have left.
+  /// The coordinator's next call to its prover. It acts during its epoch and the next, and includes
+  /// the blocks that earlier coordinators have left.
   public mutating func nextProverCall(at now: Micros) -> Prover.Call? {
     let present = table.epoch(at: now)
     let unproven = chain.unproven
@@ -120,7 +121,8 @@ extension RollupValidator {
     return .finalizeEpoch(epoch)
   }
 
-  /// Passes on the prover's answer, or nil if there was none. A wrong or overdue proof is a failure, too.
+  /// Passes on the prover's answer, or nil if there was none. A wrong or overdue proof is a
+  /// failure, too.
   public mutating func proverAnswered(_ answer: [ProofPart]?, at now: Micros) {
     guard let open = session else { return }
     // The prover may have seen an earlier or later state of L1.
@@ -134,7 +136,7 @@ extension RollupValidator {
       session?.finalisedAt = now
     } else {
       session = nil
-      proverFailures = proverFailures + 1
+      proverFailures += 1
     }
   }
 }

@@ -14,9 +14,10 @@ import WitanLedger
 /// | it proposes last in an epoch | has a prover prove the epoch, and submits the proof |
 /// | L1 has an invalid block | submits the witnesses up to that block itself, so that L1 prunes it |
 ///
-/// The host calls ``tick(at:)`` and ``follow(_:blocks:at:)`` ten times per slot, passes frames on, and performs
-/// ``effects``. It asks for ``nextCalls(at:)`` and ``nextProverCall(at:)`` whenever the previous one has ended.
-/// All times are times of day. L1 has everything that must survive a crash.
+/// The host calls ``tick(at:)`` and ``follow(_:blocks:at:)`` ten times per slot, passes frames on,
+/// and performs ``effects``. It asks for ``nextCalls(at:)`` and ``nextProverCall(at:)`` whenever
+/// the previous one has ended. All times are times of day. L1 has everything that must survive a
+/// crash.
 public struct RollupValidator: Sendable {
   public enum Effect: Sendable {
     case send([UInt8], to: ReplicaID)
@@ -48,7 +49,8 @@ public struct RollupValidator: Sendable {
     var state: WorldState?
     var executedAt: Micros?
     var hasQuorum = false
-    /// Whether all members could check the proposal in time: it extended L1's tip in the first half of the slot.
+    /// Whether all members could check the proposal in time: it extended L1's tip in the first half
+    /// of the slot.
     var isTimely = false
     var equivocators: Set<PublicKey> = []
     /// Whether this validator ran when the slot began.
@@ -141,7 +143,8 @@ public struct RollupValidator: Sendable {
 
   // MARK: Slots
 
-  /// After a restart it may sign twice in a slot. That is harmless: both blocks are valid, and L1 takes one.
+  /// After a restart it may sign twice in a slot. That is harmless: both blocks are valid, and L1
+  /// takes one.
   mutating func takePart(at now: Micros) {
     let present = table.slot(at: now)
     for slot in [present.previous, present, present.next] where isSynced {
@@ -170,8 +173,9 @@ public struct RollupValidator: Sendable {
     time <= table.start(of: slot) + table.slotLength / 2
   }
 
-  /// Builds on the block of the slot before if that is on its way to L1. If it never arrives, this slot is lost too,
-  /// so for a proposer that has failed before, it waits a third of the slot instead.
+  /// Builds on the block of the slot before if that is on its way to L1. If it never arrives, this
+  /// slot is lost too, so for a proposer that has failed before, it waits a third of the slot
+  /// instead.
   private mutating func propose(in slot: SlotNumber, at now: Micros) {
     var parent = state
     if let round = rounds[slot.previous], round.hasQuorum, let ahead = round.state,
@@ -218,7 +222,8 @@ public struct RollupValidator: Sendable {
     }
   }
 
-  /// A proposer fails with no proposal, two, an invalid one, or one that it keeps from a working L1.
+  /// A proposer fails with no proposal, two, an invalid one, or one that it keeps from a working
+  /// L1.
   private mutating func close(_ slot: SlotNumber) {
     let seats = attestations(in: slot).map(\.seat)
     guard let round = rounds.removeValue(forKey: slot), round.isWitnessed,

@@ -3,8 +3,8 @@ import WitanLedger
 
 /// A validator's transactions that wait for a block, and the blocks of recent ones.
 ///
-/// Senders take turns: transactions are ordered by their distance from the sender's next nonce, and then by age.
-/// The last ones are evicted, so those that can never run don't displace one that can.
+/// Senders take turns: transactions are ordered by their distance from the sender's next nonce, and
+/// then by age. The last ones are evicted, so those that can never run don't displace one that can.
 public struct TransactionQueue: Sendable {
   private struct Entry {
     let transaction: RollupTransaction
@@ -32,12 +32,11 @@ public struct TransactionQueue: Sendable {
     (state[key].nonce...).first { waiting[Pair(key, $0)] == nil } ?? 0
   }
 
-  /// Returns false if the transaction is known. Gossip may arrive out of order, but a user's transactions must all be able to run.
+  /// Returns false if the transaction is known. Gossip may arrive out of order, but a user's
+  /// transactions must all be able to run.
   mutating func add(
     _ transaction: RollupTransaction, in state: WorldState, allowingGap: Bool = true
-  ) throws(LedgerRefusal)
-    -> Bool
-  {
+  ) throws(LedgerRefusal) -> Bool {
     let key = Pair(transaction.sender, transaction.nonce)
     guard waiting[key]?.transaction != transaction, block(of: transaction.digest) == nil else {
       return false

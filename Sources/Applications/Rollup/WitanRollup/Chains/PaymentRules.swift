@@ -18,10 +18,11 @@ struct PaymentRules: Sendable {
     return isRight ? all : nil
   }
 
-  /// Returns false, and changes nothing, if the transaction is invalid. Throws if a page is missing.
-  func apply(_ transaction: RollupTransaction, to accounts: inout StateMap) throws(StateFault)
-    -> Bool
-  {
+  /// Returns false, and changes nothing, if the transaction is invalid. Throws if a page is
+  /// missing.
+  func apply(
+    _ transaction: RollupTransaction, to accounts: inout StateMap
+  ) throws(StateFault) -> Bool {
     var sender = try accounts.account(of: transaction.sender)
     guard sender.nonce == transaction.nonce,
       let rest = try? sender.balance.minus(transaction.amount).minus(rules.transactionFee),
@@ -37,9 +38,9 @@ struct PaymentRules: Sendable {
   }
 
   /// The hashed accounts after some transactions, or nil if one is invalid.
-  func applying(_ transactions: ArraySlice<RollupTransaction>, to accounts: StateMap)
-    throws(StateFault) -> StateMap?
-  {
+  func applying(
+    _ transactions: ArraySlice<RollupTransaction>, to accounts: StateMap
+  ) throws(StateFault) -> StateMap? {
     var next = accounts
     for transaction in transactions where try !apply(transaction, to: &next) { return nil }
     try next.commit()

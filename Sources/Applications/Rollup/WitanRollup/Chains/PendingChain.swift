@@ -25,7 +25,8 @@ public struct PendingChain: Sendable {
     verified = tip
   }
 
-  /// Takes over L1's head, and some of the blocks after the tip. Returns the valid ones with their states.
+  /// Takes over L1's head, and some of the blocks after the tip. Returns the valid ones with their
+  /// states.
   @discardableResult
   mutating func follow(_ head: ChainHead, blocks: [PendingBlock]) -> [(PendingBlock, WorldState)] {
     var added: [(PendingBlock, WorldState)] = []

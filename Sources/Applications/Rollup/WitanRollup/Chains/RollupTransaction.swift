@@ -1,7 +1,8 @@
 import Witan
 import WitanLedger
 
-/// A user's signed payment on the rollup. A block's effects are its transactions, one after the other.
+/// A user's signed payment on the rollup. A block's effects are its transactions, one after the
+/// other.
 public struct RollupTransaction: Hashable, Sendable, CodableAsBytes {
   public let sender: PublicKey
   public let receiver: PublicKey

@@ -54,7 +54,8 @@ public struct WorldState: Sendable {
     return next
   }
 
-  /// The state after the transactions of the next pending block. Its header differs if that block is invalid.
+  /// The state after the transactions of the next pending block. Its header differs if that block
+  /// is invalid.
   func executing(_ block: PendingBlock) -> WorldState {
     executing(RollupTransaction.all(in: block.effects), in: block.header.slot)
   }

@@ -21,7 +21,8 @@ public enum ContractCall: Hashable, Sendable, CanonicalAsCBOR {
   case addValidator(PublicKey)
   /// Removes a validator. Governance only.
   case removeValidator(PublicKey)
-  /// Attests to the pending tip in a slot, to be drawn again: see ``RollupRules/needsPresence(of:at:in:)``.
+  /// Attests to the pending tip in a slot, to be drawn again: see
+  /// ``RollupRules/needsPresence(of:at:in:)``.
   case attestTip(SlotNumber, BlockNumber, archive: Digest)
   /// Contributes to the seed of the next committee: see ``Committee/contribution(by:)``.
   case contribute(Epoch, proof: [UInt8])
@@ -35,7 +36,8 @@ public enum ContractCall: Hashable, Sendable, CanonicalAsCBOR {
   case reveal(RollupHeader, effects: [UInt8])
   /// Adds a block to the pending chain.
   case processPendingBlock(RollupHeader, archive: Digest, signatures: [Attestation])
-  /// Submits the next part of a proof. If it shows that its block is invalid, the pending chain is pruned.
+  /// Submits the next part of a proof. If it shows that its block is invalid, the pending chain is
+  /// pruned.
   case verify(ProofPart)
   /// Adds all blocks up to a number to the proven chain, once their parts are verified.
   case processProvenBlock(BlockNumber, archive: Digest)

@@ -114,7 +114,6 @@ public struct StakeRecord: Equatable, Sendable, CodableAsBytes {
   public var isActive: Bool { if case .active = state { true } else { false } }
 }
 extension StakeRecord {
-
   public func encode(to writer: inout ByteWriter) {
     writer.write(amount)
     writer.write(lastSeen)

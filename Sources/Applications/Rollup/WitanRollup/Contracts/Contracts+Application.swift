@@ -14,7 +14,8 @@ public struct L1: ReplicatedApplication {
   public static let committees = Table<Epoch, Committee>("committees", .public)
   public static let blocks = Table<BlockNumber, PendingBlock>("blocks", .public)
   public static let bonds = Table<Epoch, EpochBond>("bonds", .public)
-  /// The blocks that aren't proven, without their effects: those of a long epoch would exceed a call's budget.
+  /// The blocks that aren't proven, without their effects: those of a long epoch would exceed a
+  /// call's budget.
   static let unproven = Table<BlockNumber, PendingBlock>("unproven", .public)
   static let verifications = Table<PublicKey, BlockVerification>("verifications", .public)
   static let lastProposals = Table<PublicKey, BlockNumber>("last proposals", .public)
@@ -34,8 +35,9 @@ public struct L1: ReplicatedApplication {
   let genesis: Contracts.Genesis
   let network: Contracts.Network
 
-  public func apply(_ call: ContractCall, in tx: inout Transaction) throws(ContractRefusal) -> Done
-  {
+  public func apply(
+    _ call: ContractCall, in tx: inout Transaction
+  ) throws(ContractRefusal) -> Done {
     try run(in: &tx) { (draft) throws(ContractRefusal) in
       try draft.perform(call, from: draft.tx.sender)
     }
@@ -46,9 +48,9 @@ public struct L1: ReplicatedApplication {
     true
   }
 
-  public func answer(_ validator: PublicKey, for reader: PublicKey, in state: Snapshot)
-    throws(ContractRefusal) -> L1Status
-  {
+  public func answer(
+    _ validator: PublicKey, for reader: PublicKey, in state: Snapshot
+  ) throws(ContractRefusal) -> L1Status {
     guard let clock = state[L1.clock], let head = state[L1.head], let seed = state[L1.seed],
       let committee = state[L1.committees[head.nextEpoch.previous]]
     else { throw .unreadable }
@@ -58,9 +60,9 @@ public struct L1: ReplicatedApplication {
   }
 
   /// Throws if the total value would change.
-  func run(in tx: inout Transaction, _ body: (inout ContractDraft) throws(ContractRefusal) -> Void)
-    throws(ContractRefusal)
-  {
+  func run(
+    in tx: inout Transaction, _ body: (inout ContractDraft) throws(ContractRefusal) -> Void
+  ) throws(ContractRefusal) {
     var draft = ContractDraft(tx: tx, rules: rules, network: network)
     try body(&draft)
     guard draft.gain == 0 else { throw .unbalanced }
@@ -78,7 +80,8 @@ public struct L1Status: Codable, Sendable {
   public let hasContributed: Bool
 }
 
-/// A cluster as an L1 chain: its blocks are L1 blocks, and requests are transactions of their signers.
+/// A cluster as an L1 chain: its blocks are L1 blocks, and requests are transactions of their
+/// signers.
 extension L1: BlockPolicy {
   public func begin(_ block: BlockInput, in tx: inout Transaction) throws {
     try run(in: &tx) { (draft) throws(ContractRefusal) in try draft.begin(L1Block(block.header)) }
@@ -96,7 +99,8 @@ extension L1: BlockPolicy {
 }
 
 extension L1: AdmissionPolicy {
-  /// Without fees, L1 serves only keys with a role or with tokens. A withdrawn stake leaves an account.
+  /// Without fees, L1 serves only keys with a role or with tokens. A withdrawn stake leaves an
+  /// account.
   public func isPaid(_ request: Request, in state: Snapshot) -> Bool {
     let key = request.client
     return rules.owners.contains(key) || key == rules.slasher || state[L1.stakes[key]] != nil

@@ -2,11 +2,12 @@ import Witan
 
 /// Verifies the states of pending blocks in order, and prunes the chain at the first wrong one.
 extension ContractDraft {
-  /// The most blocks that one call deletes within its budget. Later ones follow no block, and are overwritten.
+  /// The most blocks that one call deletes within its budget. Later ones follow no block, and are
+  /// overwritten.
   private static let pruningLimit = 2_048
 
-  /// Any sender may submit parts, because a witness can't lie. Each has its own position within the block, so
-  /// that a tiny part can't make those of another sender useless.
+  /// Any sender may submit parts, because a witness can't lie. Each has its own position within the
+  /// block, so that a tiny part can't make those of another sender useless.
   mutating func verify(_ part: ProofPart, from sender: PublicKey) throws(ContractRefusal) {
     var head = try head()
     guard part.block > head.verified else { throw .provenAlready }

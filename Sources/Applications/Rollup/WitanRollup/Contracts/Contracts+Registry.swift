@@ -133,11 +133,11 @@ extension ContractDraft {
 /// Committee selection, including the inactivity rule.
 ///
 /// After `idleEpochs` whole epochs without an accepted block, the next committee is drawn only from
-/// validators seen in those epochs: they attested to the tip in successive slots, or became active. If there are
-/// none, it is drawn from all validators. The restriction remains, and other validators return by
-/// attesting to the tip. A committee is never larger than its pool, so a single remaining
-/// validator forms a committee whose own signature is enough. Epochs in which L1 had no block don't
-/// count, because no validator could have attested.
+/// validators seen in those epochs: they attested to the tip in successive slots, or became active.
+/// If there are none, it is drawn from all validators. The restriction remains, and other
+/// validators return by attesting to the tip. A committee is never larger than its pool, so a
+/// single remaining validator forms a committee whose own signature is enough. Epochs in which L1
+/// had no block don't count, because no validator could have attested.
 extension ContractDraft {
   /// Draws the committee of the current epoch, unless it exists. Epochs without an L1 block get
   /// none, because no validator could have known it.

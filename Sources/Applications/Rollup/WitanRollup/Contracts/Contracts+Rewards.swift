@@ -83,9 +83,9 @@ extension ContractDraft {
     for key in keys { try slashStake(rules.slashShare, of: key, for: .named) }
   }
 
-  /// Burns a share of a stake. If the slasher named it, its block was invalid, or the rest is below the minimum and can't be topped up, the
-  /// validator leaves. Withdrawn stakes are skipped, so that the other validators on a list are
-  /// still slashed.
+  /// Burns a share of a stake. If the slasher named it, its block was invalid, or the rest is below
+  /// the minimum and can't be topped up, the validator leaves. Withdrawn stakes are skipped, so
+  /// that the other validators on a list are still slashed.
   mutating func slashStake(
     _ share: UInt64, of key: PublicKey, for offence: ContractEvent.Offence,
     atLeast least: Amount = 0

@@ -3,7 +3,8 @@ import Witan
 /// The seed of the next committee, while its contributions are collected.
 ///
 /// A contribution is determined by its key and the current seed, and contributions commute. The
-/// only choice of a validator or of L1's leader is to leave one out, which costs its validator more than it can win.
+/// only choice of a validator or of L1's leader is to leave one out, which costs its validator more
+/// than it can win.
 struct NextSeed: Equatable, Sendable, Codable {
   var value: Digest
   var contributors: [PublicKey] = []

@@ -1,10 +1,12 @@
 import Witan
 import WitanLedger
 
-/// A part of an epoch's proof: the pages of the rollup's state that some transactions of one block touch.
+/// A part of an epoch's proof: the pages of the rollup's state that some transactions of one block
+/// touch.
 ///
-/// L1 has the transactions and the root before them. It executes them on these pages alone, and so computes the
-/// next root itself. This is a validity proof, but it is neither succinct nor zero-knowledge.
+/// L1 has the transactions and the root before them. It executes them on these pages alone, and so
+/// computes the next root itself. This is a validity proof, but it is neither succinct nor
+/// zero-knowledge.
 public struct ProofPart: Hashable, Sendable, CanonicalAsCBOR {
   public let block: BlockNumber
   /// The positions of the transactions in that block.
@@ -37,9 +39,9 @@ struct BlockVerification: Codable, Sendable {
   }
 
   /// Throws if the part proves nothing. A wrong witness can't make a block seem valid, nor invalid.
-  mutating func add(_ part: ProofPart, of block: PendingBlock, under payments: PaymentRules)
-    throws(ContractRefusal) -> Result
-  {
+  mutating func add(
+    _ part: ProofPart, of block: PendingBlock, under payments: PaymentRules
+  ) throws(ContractRefusal) -> Result {
     guard archive == block.archive, part.block == block.header.number else { throw .badProof }
     guard let all = payments.transactions(of: block) else { return .invalid }
     guard part.transactions.lowerBound == position, part.transactions.upperBound <= all.count,

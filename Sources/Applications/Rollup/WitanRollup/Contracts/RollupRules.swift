@@ -11,9 +11,9 @@ public struct RollupRules: Equatable, Sendable {
     case fernet(uncles: Int)
 
     /// The proposers of a slot: the leader, followed by the uncles that can take over if it fails.
-    public func proposers(of slot: SlotNumber, in committee: Committee, entries: [Entry] = [])
-      -> [PublicKey]
-    {
+    public func proposers(
+      of slot: SlotNumber, in committee: Committee, entries: [Entry] = []
+    ) -> [PublicKey] {
       guard case .fernet(let uncles) = self else {
         return committee.proposer(of: slot).map { [$0] } ?? []
       }
@@ -97,17 +97,21 @@ public struct RollupRules: Equatable, Sendable {
     return UInt8(clamping: stake.amount.units / max(1, minimumStake.units))
   }
 
-  /// The penalty for a missing contribution to a seed: all rewards of the epoch that it could influence.
+  /// The penalty for a missing contribution to a seed: all rewards of the epoch that it could
+  /// influence.
   public var withholdingPenalty: Amount {
     Amount(pendingReward.units &+ provenReward.units).times(timetable.slotsPerEpoch)
   }
 
-  /// The number of successive slots in which a validator must attest to the tip to count as present.
+  /// The number of successive slots in which a validator must attest to the tip to count as
+  /// present.
   public static let presenceSlots: UInt64 = 4
 
-  /// Whether a validator must attest to the tip on L1 to be drawn: blocks have stopped, or it was left out.
-  public func needsPresence(of stake: StakeRecord, at head: ChainHead, in slot: SlotNumber) -> Bool
-  {
+  /// Whether a validator must attest to the tip on L1 to be drawn: blocks have stopped, or it was
+  /// left out.
+  public func needsPresence(
+    of stake: StakeRecord, at head: ChainHead, in slot: SlotNumber
+  ) -> Bool {
     stake.isActive
       && (stake.lastSeen < head.seenSince
         || slot >= head.nextSlot.advanced(by: max(3, timetable.slotsPerEpoch / 2)))

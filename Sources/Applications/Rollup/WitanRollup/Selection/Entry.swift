@@ -21,7 +21,8 @@ public struct Entry: Hashable, Sendable, CodableAsBytes {
     proof = made.proof
   }
 
-  /// Whether the score belongs to the sequencer and the slot. Eligibility is checked by the registry.
+  /// Whether the score belongs to the sequencer and the slot. Eligibility is checked by the
+  /// registry.
   public func isValid(for slot: SlotNumber, in committee: Committee) -> Bool {
     VRF.verify(proof, of: committee.randomness(of: slot) + [ticket], by: sequencer) == score
   }

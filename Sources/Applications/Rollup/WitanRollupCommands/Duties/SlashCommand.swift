@@ -24,7 +24,7 @@ package struct SlashCommand: Sendable {
     parameters: [
       .operands(
         \.addresses, .text("ADDRESS"), atLeastOne: true,
-        "addresses of validators, from node_getSlashable"),
+        "addresses of validators from node_getSlashable, or key files"),
       .option("private-key", \.key, .file, "key file of the slasher, like --key"),
       .option("slasher", \.slasher, .text("ADDRESS"), "the slasher's address, to check the key"),
       .flag("leaving", \.slashesLeaving, "also slash validators that have left or were removed"),
@@ -32,9 +32,9 @@ package struct SlashCommand: Sendable {
     ],
     examples: [
       Example(
-        "witan slash --cluster net KEY",
+        "witan slash --cluster net net/v3/key",
         "slashes a validator of witan cluster --application rollup"),
-      Example("witan slash --dry-run KEY KEY", "prints the call that slashes two validators"),
+      Example("witan slash --dry-run a.key b.key", "prints the call that slashes two validators"),
     ]
   ) { options, given, output in
     var network = given
@@ -83,17 +83,17 @@ package struct SlashCommand: Sendable {
     return .success
   }
 
-  private static func stakes(of addresses: [PublicKey], on l1: ApplicationClient<L1>) async throws
-    -> [StakeRecord?]
-  {
+  private static func stakes(
+    of addresses: [PublicKey], on l1: ApplicationClient<L1>
+  ) async throws -> [StakeRecord?] {
     var stakes: [StakeRecord?] = []
     for address in addresses { stakes.append(try await l1.read(L1.stakes[address])) }
     return stakes
   }
 
-  private static func facts(_ address: PublicKey, before: StakeRecord?, after: StakeRecord?)
-    -> [Fact]
-  {
+  private static func facts(
+    _ address: PublicKey, before: StakeRecord?, after: StakeRecord?
+  ) -> [Fact] {
     let outcome = before.map {
       $0.isActive
         ? "slashed and removed"
@@ -109,7 +109,7 @@ package struct SlashCommand: Sendable {
 
   private static func address(_ text: String) throws(Diagnostic) -> PublicKey {
     let digits = String(text.trimmingPrefix("0x"))
-    if let key = PublicKey(hex: digits) { return key }
+    if let key = try? PublicKey(argument: text) { return key }
     throw Diagnostic(
       "\(text.quoted) is not an address",
       remedy: text.hasPrefix("0x") && digits.utf8.count < 8

@@ -32,7 +32,8 @@ extension EventsQuery {
   }
 
   private func facts(of view: ValidatorView) -> [Fact] {
-    let (tips, peers) = (view.tips, view.peers)
+    let tips = view.tips
+    let peers = view.peers
     let names = peers.prefix(12).map(\.description).joined(separator: ", ")
     let partition: JSON = [
       "parts": .count(view.partition.parts),

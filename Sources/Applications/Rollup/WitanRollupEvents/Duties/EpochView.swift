@@ -179,8 +179,8 @@ struct SlotView {
 }
 
 extension DutyBook {
-  /// All finished epochs in memory, as a node saw them, or as they really were for nil. Given a range,
-  /// only its slots count.
+  /// All finished epochs in memory, as a node saw them, or as they really were for nil. Given a
+  /// range, only its slots count.
   public func views(
     seenBy node: NodeID?, slots: ClosedRange<UInt32> = 0...UInt32.max
   ) -> [EpochView] {
@@ -191,8 +191,8 @@ extension DutyBook {
     }
   }
 
-  /// A finished epoch, counted back from the last one; nil if the epoch or the node's view of it isn't
-  /// in memory.
+  /// A finished epoch, counted back from the last one; nil if the epoch or the node's view of it
+  /// isn't in memory.
   public func view(back count: Int, seenBy node: NodeID?) -> EpochView? {
     (0..<overCount).contains(count) ? view(epochs[overCount - 1 - count], seenBy: node) : nil
   }

@@ -4,8 +4,8 @@ import WitanEvents
 /// Validators that missed duties since they were last active, as one node saw it, with the
 /// reasons.
 ///
-/// Each validator with at least one miss is listed, and so is one that attests but keeps missing its
-/// proposals. The slasher decides which of them to slash.
+/// Each validator with at least one miss is listed, and so is one that attests but keeps missing
+/// its proposals. The slasher decides which of them to slash.
 public struct Inactivity: Hashable, Sendable {
   /// A duty that a validator missed, and the reason why it was due.
   public struct Miss: Hashable, Sendable {
@@ -29,8 +29,8 @@ public struct Inactivity: Hashable, Sendable {
     public let lastBlockAttestedAt: Micros?
     /// Attestations missed since the validator was last active.
     public let missedAttestationsStreak: Int
-    /// Proposals missed since the validator was last active. If it has attested after each of three or more
-    /// successive misses, these count too.
+    /// Proposals missed since the validator was last active. If it has attested after each of three
+    /// or more successive misses, these count too.
     public let missedProposalsStreak: Int
     /// The share of proposals missed in the window; 0 if none were due.
     public let missedProposalsRate: Double

@@ -20,7 +20,8 @@ struct ValidatorSet: Sendable {
     var lapses: Int32 = 0
     var lastMissedProposal: Inactivity.Miss?
 
-    /// An outage is one lapse, however long it takes. A validator with several is online, but doesn't propose.
+    /// An outage is one lapse, however long it takes. A validator with several is online, but
+    /// doesn't propose.
     var shirksProposals: Bool { lapses >= 3 }
   }
 

@@ -3,7 +3,7 @@ import WitanEvents
 /// A rule for slashing validators, applied to a recorded run.
 ///
 /// A model judges each finished epoch. A model with votes is also asked at each slot.
-/// `Documentation/Studies/SlashingModels.md` shows how to write one.
+/// `Documentation/Studies/Rollup.md` shows how to write one.
 public protocol SlashingModel: Sendable {
   /// The penalties for a finished epoch, as the trusted node saw it.
   mutating func judge(_ epoch: EpochView) -> [Slash]

@@ -63,7 +63,7 @@ public struct SlashingTrial: EventView {
     case .epochStart:
       while book.isCrowded(by: PayloadModel.lookBack) { book.forgetEpoch() }
     case .slotEnd:
-      slots = slots + 1
+      slots += 1
       end = event.time
       judge(at: event.time)
       vote(in: event.slot, at: event.time)

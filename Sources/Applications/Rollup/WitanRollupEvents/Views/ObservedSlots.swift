@@ -90,8 +90,8 @@ public struct Discrepancy: Hashable, Sendable {
 }
 
 extension ObservedSlots {
-  /// Attestations that only one of two validators received, by slot and attester. Those on L1 are known
-  /// to both.
+  /// Attestations that only one of two validators received, by slot and attester. Those on L1 are
+  /// known to both.
   public func discrepancies(with other: ObservedSlots) -> [Discrepancy] {
     let slots = Set(slots.map(\.slot)).union(other.slots.map(\.slot))
     return slots.sorted().flatMap { slot -> [Discrepancy] in

@@ -55,7 +55,9 @@ extension FernetRun {
   }
 
   private var progress: [RunFigures.Value] {
-    let (sums, blocks, failures) = (history.sums, history.blocks, history.failures)
+    let sums = history.sums
+    let blocks = history.blocks
+    let failures = history.failures
     func mean(_ sum: Int) -> Double { Double(sum) / Double(history.rounds) }
     return [
       Value("failedBlocks", "rounds without a block", .share, mean(failures.count)),
@@ -122,7 +124,6 @@ extension FernetRun {
 }
 
 extension [Double] {
-
   /// The standard deviation of these values.
   fileprivate var deviation: Double? {
     mean.flatMap { mean in map { ($0 - mean) * ($0 - mean) }.mean?.squareRoot() }

@@ -1,7 +1,7 @@
 import WitanDraw
 
 /// The economic model of Fernet: sequencers and provers decide whether the next step of a block is
-/// worth its gas. `Documentation/Studies/Economics.md` describes it.
+/// worth its gas. `Documentation/Studies/Rollup.md` describes it.
 ///
 /// ```
 ///   staking ─▶ availability ─▶ proposal ─▶ bond ─▶ reveal ─▶ proof ─▶ settlement
@@ -163,8 +163,8 @@ public struct FernetRun: Sendable {
     return round.isRaced ? .race : .settlement
   }
 
-  /// Lets L1 blocks pass until `attempt` has succeeded and the minimum is over; returns false if the
-  /// phase expired.
+  /// Lets L1 blocks pass until `attempt` has succeeded and the minimum is over; returns false if
+  /// the phase expired.
   mutating func wait(_ length: FernetScenario.Length, for attempt: (inout Self) -> Bool) -> Bool {
     var isDone = false
     for passed in 1...length.maximum {

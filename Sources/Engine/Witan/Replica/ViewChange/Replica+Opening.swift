@@ -261,7 +261,8 @@ extension Replica {
   /// Accepts the selected blocks as this view's proposals. Their order and digests are computed
   /// here, not taken from the leader (F16).
   ///
-  /// Some may enter the window only later: a replica whose state has diverged lacks the view's checkpoint.
+  /// Some may enter the window only later: a replica whose state has diverged lacks the view's
+  /// checkpoint.
   mutating func proposeAgain(into effects: inout Effects) {
     guard phase == .active, let opened = openedBy, Selection.end(of: opened.newView) > window.low
     else { return }
@@ -269,7 +270,8 @@ extension Replica {
     let isLeader = isLeader
     for (header, signature) in zip(selection.headers, opened.newView.body.proposals)
     where window.contains(header.height) && window[header.height].proposal == nil {
-      let (sequence, digest) = (header.height, header.digest)
+      let sequence = header.height
+      let digest = header.digest
       setProposal(header, signature: signature, .linked)
       window[sequence].proposal?.isVotedFor = isLeader
       effects.report(.accepted(sequence, digest, view))

@@ -1,6 +1,5 @@
 /// View changes: OSDI '99 §4.4 and §4.5.2, with a lock for every sequence (see `Selection`).
 extension Replica {
-
   /// Leaves all views before `next`: this replica no longer sends or counts votes in them (F25),
   /// and sends its locks to all members. `suspicion` is nil if the leader's turn is over.
   mutating func leave(for next: View, because suspicion: Suspicion?, into effects: inout Effects) {

@@ -6,7 +6,7 @@ import WitanProofs
 import WitanPropertyKit
 import WitanTestSupport
 
-/// Attacks for profit. The article "Incentives" lists their gains with and without each rule.
+/// Attacks for profit. `Documentation/Studies/Ledger.md` lists the rules against them.
 struct IncentiveTests {
   private static func expectNoGain(_ moves: [Move]) throws {
     var coalition = try Coalition.start.get()

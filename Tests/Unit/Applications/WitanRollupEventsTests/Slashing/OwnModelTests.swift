@@ -22,13 +22,13 @@ func wronglySlashed(in log: EventLog) -> [NodeID] {
 }
 // model
 
-/// The model of `Documentation/Studies/SlashingModels.md`, compiled as a user would write it.
+/// The model of `Documentation/Studies/Rollup.md`, compiled as a user would write it.
 struct OwnModelTests {
   @Test func `the article's model compiles`() throws {
     let here = URL(filePath: #filePath)
     let top = URL(inRepository: "")
     let article = try String(
-      contentsOf: top.appending(path: "Sources/Documentation/Studies/SlashingModels.md"),
+      contentsOf: top.appending(path: "Sources/Documentation/Studies/Rollup.md"),
       encoding: .utf8)
     let source = try String(contentsOf: here, encoding: .utf8)
     let shown = article.components(separatedBy: "```swift\n").dropFirst().first?

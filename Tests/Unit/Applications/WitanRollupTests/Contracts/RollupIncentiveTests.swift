@@ -6,7 +6,7 @@ import WitanPropertyKit
 
 @testable import WitanRollup
 
-/// Attacks for profit. The ledger's article "Incentives" lists their gains.
+/// Attacks for profit. `Documentation/Studies/Rollup.md` lists the rules against them.
 struct RollupIncentiveTests {
   /// A step of a coalition that leads L1 and knows the next seed.
   private enum Move: CaseIterable {

@@ -1,4 +1,5 @@
 import Testing
+import WitanCrypto
 import WitanPropertyKit
 import WitanSimulation
 
@@ -71,5 +72,40 @@ struct ChainedRequestTests {
       cluster.run()
     }
     #expect(cluster.nodes[1].replies.map(\.body.outcome.isExecuted) == [false, true, true])
+  }
+
+  /// Refuses the fee of the second request. A call replies with as many bytes as it names.
+  private struct Fees: ReplicatedApplication, BlockPolicy {
+    enum Denied: String, Codable, Error { case poor }
+
+    static let settings = Settings(name: "fees")
+
+    func apply(_ size: Int, in tx: inout Transaction) throws(Denied) -> [UInt8] {
+      Array(repeating: 0, count: size)
+    }
+
+    func begin(_ block: BlockInput, in tx: inout Transaction) {}
+
+    func charge(_ request: Request, in tx: inout Transaction) throws(Denied) {
+      if request.number == 2 { throw .poor }
+    }
+
+    func deadline(in state: Snapshot) -> Timestamp? { nil }
+  }
+
+  @Test func `a refused fee doesn't reopen an interrupted chain`() throws {
+    let call = try CBOR.encode(40_000)
+    let operations = [
+      [Request.separateCalls, call, call, call], [Request.chainedCalls, call],
+      [Request.chainedCalls, call],
+    ]
+    let requests = zip(UInt64(1)..., operations).map {
+      Request(client: PublicKey(), number: $0, expiry: 1, operations: $1, signature: Signature())
+    }
+    let header = BlockHeader(
+      height: 1, previous: .zero, proposer: 0, timestamp: 0, epoch: 0, payload: .zero)
+    var deployment = try Deployment(Fees())
+    let replies = deployment.execute(BlockInput(header, requests: requests)).replies
+    #expect(zip(requests, replies).map { $0.isCompleted(by: $1) } == [false, false, false])
   }
 }

@@ -16,7 +16,7 @@ struct ClientRequestTests {
     let request = try #require(client.request)
     #expect(request.number == 1)
     #expect(request.operations == [[1]])
-    #expect(request.expiry.rawValue == 1_000 + 65_536 - 128)
+    #expect(request.expiry.rawValue == 1_000 + Parameters().sessionHorizon - 128)
   }
 
   @Test("An idle session asks for the sequence again")
@@ -38,7 +38,7 @@ struct ClientRequestTests {
     client.receive(.refused(.expired), to: void, at: 500, from: [0])
     client.receive(.refused(.expired), to: void, at: 510, from: [1])
     let expiry = try #require(client.request?.expiry.rawValue)
-    let believed = expiry - (65_536 - 128)
+    let believed = expiry - (Parameters().sessionHorizon - 128)
     #expect(believed == 500 || believed == 510)
   }
 

@@ -56,7 +56,7 @@ struct ConflictTests {
     let kinds = StatementKind.allCases.filter {
       !Exclusive.perPlace.contains($0) && !Exclusive.perView.contains($0)
     }
-    #expect(kinds.count == 13)
+    #expect(kinds.count == 14)
     for kind in kinds {
       #expect(
         fault(network.vote(kind, for: first, by: 2), network.vote(kind, for: second, by: 2))

@@ -52,7 +52,8 @@ private struct GovernanceTests {
     NetworkChange.remove(9), .add(member(0)), .members([]), .set(["window": 1]),
     .set(["colour": 1]), .set(["window": 8_192]),
     .set(["session-horizon": 1_000]), .set(["request-byte-limit": 400]),
-    .set(["revision": 1 << 40]), .cancel, .restrict(true),
+    .set(["revision": 1 << 40]), .cancel, .restrict(true), .addFollower(0, key: key(5)),
+    .addFollower(5, key: key(0)),
   ])
   mutating func `an impossible change is refused`(change: NetworkChange) {
     let approval = approve(change)
@@ -152,5 +153,20 @@ private struct GovernanceTests {
     parameters.storageQuota = 1_000
     store.limitStorage(to: parameters.storageQuota)
     #expect(try [put(6, 600), put(6, 300), put(5, nil), put(7, 600)] == [false, true, true, true])
+  }
+
+  @Test mutating func `an open change is listed until it is adopted`() {
+    let change = NetworkChange.addFollower(5, key: Self.key(5))
+    _ = approve(change, by: [10])
+    #expect(governance.openChanges.map(\.change) == [change] && governance.followers.isEmpty)
+    #expect(governance.openChanges.first?.approvers == [Self.key(10)])
+    _ = approve(change, by: [11])
+    #expect(governance.openChanges.isEmpty && governance.followers.map(\.id) == [5])
+  }
+
+  @Test mutating func `the application can't give a follower's ID to another key`() throws {
+    _ = approve(.addFollower(4, key: Self.key(9)))
+    try governance.choose((0..<6).map(Self.member), at: 1)
+    #expect(governance.nextMembers.map(\.id) == [0, 1, 2, 3, 5])
   }
 }

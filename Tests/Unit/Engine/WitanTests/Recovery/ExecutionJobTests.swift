@@ -18,10 +18,13 @@ struct ExecutionJobTests {
     else { throw CancellationError() }
     cluster.answerWithheld()
 
-    cluster.nodes[3].host.engine.recordDamage()
-    if isReplacedFirst { cluster.perform(at: 3) }
+    if isReplacedFirst {
+      cluster.nodes[3].host.engine.recordDamage()
+      cluster.perform(at: 3)
+    }
     let response = cluster.nodes[3].host.finish(job.run())
     #expect((response == nil) == isReplacedFirst)
+    if !isReplacedFirst { cluster.nodes[3].host.engine.recordDamage() }
     if let response { cluster.handle(.response(response), at: 3) }
     cluster.elapse(.seconds(5))
     #expect(cluster[3].stableSequence == 4 && !cluster.hasDiverged(3))

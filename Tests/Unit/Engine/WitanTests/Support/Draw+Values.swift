@@ -166,6 +166,7 @@ extension Draw {
         sealed(
           .status,
           StatusBody(isChangingView: chance(0.5), stable: counter(), held: number())))
+    case .feed: .feed(sealed(.feed, Feed(feedContent(), by: fixed())))
     case .proved: .proved(statement(.proved))
     case .fetchBlock: .fetchBlock(statement(.fetchBlock))
     case .fetchViewChanges: .fetchViewChanges(sealed(.fetchViewChanges, viewChangeQuery()))
@@ -185,6 +186,21 @@ extension Draw {
             query: fixed(), pages: several(0...3) { $0.page() }.compactMap { $0 })))
     case .evidence: .evidence(sealed(.evidence, evidence()))
     case .reply, .answer: nil
+    }
+  }
+}
+
+extension Draw {
+  fileprivate mutating func feedContent() -> Feed.Content {
+    switch integer(in: 0...5) {
+    case 0:
+      .subscribe(
+        .init(received: counter(), limit: counter(), certified: counter(), knownEpoch: counter()))
+    case 1: .fetch(StateQuery(pages: several(0...3) { $0.fixed() }, knownEpoch: counter()))
+    case 2: .decision(decision())
+    case 3: .progress(manifest())
+    case 4: .offer(manifest())
+    default: .chunk(StateChunk(query: fixed(), pages: []))
     }
   }
 }

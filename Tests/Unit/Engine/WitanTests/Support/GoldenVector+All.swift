@@ -33,7 +33,14 @@ extension GoldenVector {
 
     private func message(_ name: String, _ about: String, _ message: Message) -> GoldenVector {
       let verifier = network.verifier
-      return GoldenVector(name, about, message) { _ = try verifier.verify($0) }
+      return GoldenVector(name, about, message) { changed in
+        // No epoch lists a follower's key. Its connection authenticates its ID.
+        if case .feed(let feed) = message {
+          _ = try verifier.verify(changed, from: feed.signer)
+        } else {
+          _ = try verifier.verify(changed)
+        }
+      }
     }
 
     private func certificate<Value: Canonical & Equatable>(
@@ -113,6 +120,12 @@ extension GoldenVector {
         message(
           "message-decision", "A decided block",
           .decision(network.seal(.decision, decision, view: 1, at: 1, by: 2))),
+        message(
+          "message-feed", "A decided block for a follower",
+          .feed(
+            network.seal(
+              .feed, Feed(.decision(decision), by: network.genesis.members[Seat(2)].key), at: 1,
+              by: 2))),
         GoldenVector("block", "A block of one request", blocks[1]),
         GoldenVector("block-header", "A block's header", blocks[1].header),
       ]

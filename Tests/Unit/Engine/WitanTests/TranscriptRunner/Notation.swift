@@ -91,7 +91,7 @@ struct Notation {
     case .chunk(let chunk):
       return "\(kind) n\(statement.sequence) \(pages(chunk.body.pages.count))"
     case .evidence(let evidence): return "\(kind) \(evidence.body.culprit)"
-    case .request: return kind
+    case .request, .feed: return kind
     }
   }
 

@@ -108,7 +108,7 @@ struct VerifierTests {
     #expect(throws: Rejection.malformed(.unknownVersion(2))) {
       try verifier.verify(frame: [2, 3])
     }
-    for tag in [0, 14, 15, 20, 31, 33, 255] as [UInt8] {
+    for tag in [0, 14, 15, 21, 31, 33, 255] as [UInt8] {
       #expect(throws: Rejection.malformed(.unknownTag(tag, of: "message"))) {
         try verifier.verify(frame: [1, tag])
       }

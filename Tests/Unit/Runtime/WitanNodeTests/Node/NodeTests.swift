@@ -28,6 +28,31 @@ struct NodeTests {
     }
   }
 
+  @Test("A client signs through a closure, reports its errors, and continues")
+  func externalKey() async throws {
+    struct Locked: Error {}
+    enum Device { case locked, broken, working }
+    let network = try NodeFixture(1)
+    let signer = Signer(network.administrator)
+    let device = Mutex(Device.locked)
+    try await network.run { _, _ in
+      let client = try ApplicationClient<Guestbook>(
+        genesis: network.genesis, peers: network.addresses, key: signer.publicKey,
+        timeout: .minutes(10),
+        signingWith: { message in
+          let state = device.withLock { $0 }
+          guard state != .locked else { throw Locked() }
+          return (state == .broken ? [] : message).withUnsafeBytes { signer.sign($0) }.bytes
+        })
+      await #expect(throws: Locked.self) { try await client.submit([1]) }
+      device.withLock { $0 = .broken }
+      await #expect(throws: Diagnostic.self) { try await client.submit([2]) }
+      device.withLock { $0 = .working }
+      #expect(try await client.submit([3]).reply == [3])
+      #expect(try await client.approve(.restrict(true)) == .adopted)
+    }
+  }
+
   @Test("Clients that share connections each get their own replies, and outlive the first")
   func sharing() async throws {
     let network = try NodeFixture(4)

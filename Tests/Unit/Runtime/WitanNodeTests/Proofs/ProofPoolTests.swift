@@ -252,7 +252,7 @@ extension ProofPool.Isolation {
   ) -> Self {
     var writer = ByteWriter()
     for ruling in rulings {
-      writer.write(bytes: MeasuredRuling(ruling, wall: Duration(wall)).encoded)
+      writer.write(bytes: MeasuredRuling(ruling, wallTime: Duration(wall)).encoded)
     }
     let bytes = writer.bytes.map { byte in
       let digits = String(byte, radix: 8)

@@ -87,17 +87,18 @@ struct ReplacedKeyTests {
     let node = try start(0, hasNewKey: false, knowsChange: true)
     let thief = try start(1, hasNewKey: false, knowsChange: false, isHidden: true)
     defer { for peer in [node, thief] { peer.transport.stop() } }
-    try await node.send(frame(.commit), to: 1, at: thief)
+    try await node.send(frame(.checkpoint), to: 1, at: thief)
     // If both dialled, the node might lose one connection before it has the other, and fall back meanwhile.
     let successor = try start(1, hasNewKey: true, knowsChange: true, isHidden: true)
     defer { successor.transport.stop() }
-    try await node.send(frame(.commit), to: 1, at: successor)
+    try await node.send(frame(.checkpoint), to: 1, at: successor)
     // The thief dials again meanwhile.
     for mark: UInt8 in 1...50 {
-      thief.transport.send([OutgoingFrame(frame(.commit, mark), to: .replica(0))])
-      try await node.send(frame(.commit, mark), to: 1, at: successor)
+      thief.transport.send([OutgoingFrame(frame(.checkpoint, mark), to: .replica(0))])
+      try await node.send(frame(.checkpoint, mark), to: 1, at: successor)
     }
-    #expect(!(1...50).contains { thief.has(frame(.commit, $0)) || node.has(frame(.commit, $0)) })
+    #expect(
+      !(1...50).contains { thief.has(frame(.checkpoint, $0)) || node.has(frame(.checkpoint, $0)) })
   }
 
   @Test("A removed member stays connected until it is dismissed, and can't return")

@@ -29,7 +29,7 @@ struct AdversaryTests {
     if needsViewChange { scenario.faults.append(Fault(.pause([0]), from: 0, until: .seconds(2))) }
     if name == "flooding-peer" { scenario.adversaries[0].trigger = Trigger(chance: 0.25) }
     if name == "false-neighbour" {
-      scenario.followers = 4
+      scenario.listeners = 4
       scenario.bootstrap = 3
     }
     return scenario

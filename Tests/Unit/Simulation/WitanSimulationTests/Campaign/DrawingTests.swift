@@ -51,7 +51,7 @@ struct DrawingTests {
     }
     #expect(3 * aboutClaims.count > faulty.count)
     // False neighbours need gossip.
-    #expect(drawn.allSatisfy { !$0.cast.contains("false-neighbour") || $0.followers > 0 })
+    #expect(drawn.allSatisfy { !$0.cast.contains("false-neighbour") || $0.listeners > 0 })
     // Often there are fewer sessions than clients.
     let crowded = drawn.filter { $0.features.contains(.shortMemory) }
     #expect(crowded.count { $0.sessions < $0.clients } > crowded.count / 4)

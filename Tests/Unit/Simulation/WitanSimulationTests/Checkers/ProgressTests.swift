@@ -112,8 +112,7 @@ struct ProgressTests {
       epoch 4
       0us..900ms crash 4
       0us reconfigure 0 1 2 3 4
-      700ms flip 3
-      701ms..800ms crash 3
+      700ms..800ms wipe 3
       """
     let scenario = try scenario(text)
     var run = try Run(scenario)

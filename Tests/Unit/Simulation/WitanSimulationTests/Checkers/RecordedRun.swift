@@ -97,19 +97,6 @@ struct RecordedRun: Sendable {
       timestamp: header.timestamp + .microseconds(1), epoch: header.epoch, requests: [])
   }
 
-  /// The last statement of a kind by a machine.
-  func lastStatement(_ kind: StatementKind, by node: Int) -> SignedStatement? {
-    var last: SignedStatement?
-    for observation in observations where observation.node == node {
-      if case .sent(let message, _) = observation.event, let signed = message.signed,
-        signed.statement.kind == kind, signed.signer.rawValue == UInt32(node)
-      {
-        last = signed
-      }
-    }
-    return last
-  }
-
   /// The violations after additional events.
   func findings(faulty: NodeSet = [], after events: [(node: Int, event: Observation.Event)])
     -> [Violation]

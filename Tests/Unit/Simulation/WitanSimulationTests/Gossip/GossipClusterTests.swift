@@ -49,7 +49,7 @@ struct GossipClusterTests {
       var configuration = configuration(7, seed: seed)
       configuration.conditions.quality.loss = 0.1
       configuration.keepsLog = true
-      configuration.followers = 9
+      configuration.listeners = 9
       var run = try Run(configuration, blocks: 5, isChecked: false)
       run.run(until: .seconds(20))
       return "\(run.cluster.statistics.digest)"

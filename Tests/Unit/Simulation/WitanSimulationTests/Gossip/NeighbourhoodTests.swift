@@ -9,7 +9,7 @@ import WitanTestSupport
 /// Peer discovery, false neighbours and churn.
 struct NeighbourhoodTests {
   private func configuration(
-    _ replicas: Int, followers: Int = 0, seed: UInt64 = 1,
+    _ replicas: Int, listeners: Int = 0, seed: UInt64 = 1,
     _ change: (inout Cluster.Gossip) -> Void = { _ in }
   ) -> Cluster.Configuration {
     var gossip = Cluster.Gossip()
@@ -17,7 +17,7 @@ struct NeighbourhoodTests {
     change(&gossip)
     var configuration = Cluster.Configuration(replicas: replicas, seed: seed)
     configuration.gossip = gossip
-    configuration.followers = followers
+    configuration.listeners = listeners
     configuration.conditions.quality.latency = .uniform(low: 10_000, high: 40_000)
     return configuration
   }
@@ -32,8 +32,8 @@ struct NeighbourhoodTests {
     #expect(run.violations == [])
   }
 
-  @Test(.sweep) func `members find each other among many followers`() throws {
-    var cluster = try Cluster(configuration(7, followers: 120))
+  @Test(.sweep) func `members find each other among many listeners`() throws {
+    var cluster = try Cluster(configuration(7, listeners: 120))
     cluster.run(for: .seconds(30))
     for member in 0..<7 {
       let others = cluster.neighbours(of: member).count { $0 < 7 }
@@ -43,19 +43,19 @@ struct NeighbourhoodTests {
     cluster.submit(.put(key: [1], value: [2]))
     cluster.run(for: .seconds(10))
     #expect(cluster.executedByAll == 1)
-    #expect(cluster.followedByAll == 1)
+    #expect(cluster.heardByAll == 1)
   }
 
   @Test(.sweep) func `a bootstrap node has a limited number of neighbours`() throws {
     var cluster = try Cluster(
-      configuration(4, followers: 120) {
+      configuration(4, listeners: 120) {
         $0.bootstrap = 1
         ($0.parameters.degreeLow, $0.parameters.degree, $0.parameters.degreeHigh) = (2, 2, 4)
         $0.parameters.degreeOut = 1
       })
     for _ in 0..<20 {
       cluster.run(for: .seconds(1))
-      let degrees = cluster.followerNodes.map { cluster.neighbours(of: $0).count }
+      let degrees = cluster.listenerNodes.map { cluster.neighbours(of: $0).count }
       // Six times D, and its own dials.
       #expect((degrees.max() ?? 0) <= 12 + 2)
     }
@@ -63,14 +63,14 @@ struct NeighbourhoodTests {
 
   @Test func `nodes behind a NAT are found, and find others`() throws {
     var cluster = try Cluster(
-      configuration(4, followers: 40) {
+      configuration(4, listeners: 40) {
         $0.nat = 0.5
         $0.symmetric = 0.5
       })
     cluster.run(for: .seconds(20))
     cluster.submit(.put(key: [1], value: [2]))
     cluster.run(for: .seconds(10))
-    #expect(cluster.followedByAll == 1)
+    #expect(cluster.heardByAll == 1)
   }
 
   @Test(.sweep) func `false neighbours within the fault bound are tolerated`() throws {
@@ -97,9 +97,9 @@ struct NeighbourhoodTests {
     #expect(run.cluster.neighbours(of: 0).contains(3))
   }
 
-  @Test(.sweep) func `online followers know the decisions despite churn`() throws {
+  @Test(.sweep) func `online listeners know the decisions despite churn`() throws {
     var cluster = try Cluster(
-      configuration(4, followers: 60) {
+      configuration(4, listeners: 60) {
         $0.stay = .exponential(mean: 20_000_000)
         $0.absence = .exponential(mean: 10_000_000)
       })
@@ -107,21 +107,21 @@ struct NeighbourhoodTests {
     for request in 0..<60 {
       cluster.submit(.put(key: [UInt8(request)], value: [1]))
       cluster.run(for: .seconds(1))
-      let present = cluster.followerNodes.count { cluster.isUp($0) }
+      let present = cluster.listenerNodes.count { cluster.isUp($0) }
       (least, most) = (min(least, present), max(most, present))
     }
     #expect(least >= 20)
     #expect(most > least, "no node came or went")
     let decided = cluster.executedByAll
     #expect(decided >= 50)
-    // Returning followers continue with the next block.
+    // Returning listeners continue with the next block.
     cluster.submit(.put(key: [77], value: [1]))
     cluster.run(for: .seconds(3))
-    let heights = cluster.followerNodes.filter { cluster.isUp($0) }.map {
-      cluster.followers[$0].height
+    let heights = cluster.listenerNodes.filter { cluster.isUp($0) }.map {
+      cluster.listeners[$0].height
     }
     #expect(heights.count { $0 > decided } >= heights.count * 9 / 10)
-    #expect(cluster.followers.contains { $0.skipped > 0 })
+    #expect(cluster.listeners.contains { $0.skipped > 0 })
   }
 
   @Test func `a scenario configures gossip completely`() throws {
@@ -130,7 +130,7 @@ struct NeighbourhoodTests {
         replicas 7
         blocks 4
         nat 0.3
-        followers 20
+        listeners 20
         bootstrap 2
         mesh 4,3,6,3
         heartbeat 700ms

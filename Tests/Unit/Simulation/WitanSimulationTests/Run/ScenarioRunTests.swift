@@ -131,8 +131,8 @@ struct ScenarioRunTests {
     #expect(scenario.flaw?.part == .adversary(0))
     scenario.adversaries = []
     scenario.nat = 0.5
-    #expect(scenario.flaw?.subject == ["nat", "followers"])
-    scenario.followers = 2
+    #expect(scenario.flaw?.subject == ["nat", "listeners"])
+    scenario.listeners = 2
     #expect(scenario.flaw == nil)
     scenario.weights = [1]
     #expect(scenario.flaw?.problem == "there is 1 weight for 8 replicas")

@@ -262,7 +262,7 @@ struct TestNetworkTests {
   @Test func `the number of topics is limited`() throws {
     let network = try createTestNetwork(nodes: 1)
     for number in 0..<TestNetwork.topicLimit { try network[0].subscribe(to: "\(number)") }
-    #expect(throws: TestNetwork.Unusable.tooManyTopics) {
+    #expect(throws: TestNetwork.TopicError.tooManyTopics) {
       try network[0].subscribe(to: "another")
     }
   }

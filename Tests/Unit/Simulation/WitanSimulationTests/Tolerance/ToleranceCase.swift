@@ -74,7 +74,7 @@ struct ToleranceCase: Hashable, Sendable {
     scenario.limit = .seconds(600)
     scenario.seed = draw.next()
     // False neighbours need gossip.
-    if adversaries.contains("false-neighbour") { scenario.followers = 2 }
+    if adversaries.contains("false-neighbour") { scenario.listeners = 2 }
     let attackers = attackers(&draw)
     for (index, name) in adversaries.enumerated() {
       let machines = stride(from: index, to: attackers.count, by: adversaries.count).map {

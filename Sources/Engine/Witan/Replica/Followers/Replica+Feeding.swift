@@ -1,0 +1,193 @@
+/// The followers that a member, or another follower, feeds.
+struct Feeding: Sendable {
+  fileprivate struct Subscriber: Sendable {
+    let id: ReplicaID
+    var key = PublicKey()
+    var subscription = Feed.Subscription(received: 0, limit: 0)
+    var endsAt: Micros = 0
+    var sent: SequenceNumber = 0
+    /// The last block that it ever got. Each block is free once, so that no allowance limits the
+    /// rate of blocks.
+    var furthest: SequenceNumber = 0
+    var unconfirmedBytes = 0
+    private var allowance = PeerAllowances(peers: 1)
+
+    init(_ id: ReplicaID) { self.id = id }
+
+    mutating func spend(_ cost: Int64, at now: Micros) -> Bool {
+      allowance.spend(cost, by: Seat(0), at: now)
+    }
+  }
+
+  /// The followers in the latest executed state, in the order of their IDs.
+  var admitted: [Member] = []
+  fileprivate var subscribers: [Subscriber] = []
+
+  var hasSubscribers: Bool { !subscribers.isEmpty }
+
+  fileprivate func place(of id: ReplicaID) -> Int? {
+    let index = bisect(admitted.indices) { admitted[$0].id >= id }
+    return index < admitted.count && admitted[index].id == id ? index : nil
+  }
+}
+
+extension Replica {
+  /// The followers that may connect to this replica.
+  package var followers: [Member] { feeding.admitted }
+
+  /// The key with which a replica may ask for a feed. A follower that has become a member may not
+  /// know that yet.
+  mutating func key(ofSubscriber id: ReplicaID) -> PublicKey? {
+    if let members = lineage.latestMembers, let seat = members.seat(of: id) {
+      return members[seat].key
+    }
+    return feeding.place(of: id).map { feeding.admitted[$0].key }
+  }
+
+  /// The index of a replica's record, which is added if it is new. Nil unless the replica is
+  /// admitted.
+  private mutating func subscriber(_ id: ReplicaID, signingWith key: PublicKey? = nil) -> Int? {
+    guard let admitted = self.key(ofSubscriber: id), key ?? admitted == admitted else { return nil }
+    if let index = feeding.subscribers.firstIndex(where: { $0.id == id }) { return index }
+    let staying = feeding.subscribers.filter { self.key(ofSubscriber: $0.id) != nil }
+    feeding.subscribers = staying + [Feeding.Subscriber(id)]
+    return staying.count
+  }
+
+  /// Whether a frame of a feed may wait for its check. All followers share one lane of the inbox,
+  /// which a single one must not fill.
+  mutating func admits(
+    _ direction: Feed.Direction, bytes: Int, from peer: ReplicaID, at now: Micros
+  ) -> Bool {
+    guard direction == .toSource else {
+      return following.admits(bytes: bytes, from: peer, isFetching: transfer.isActive, at: now)
+    }
+    guard bytes <= Feed.questionBytes, let index = subscriber(peer) else { return false }
+    self.now = max(self.now, now)
+    return feeding.subscribers[index].spend(1, at: now)
+  }
+
+  // MARK: Questions
+
+  mutating func serve(
+    _ subscription: Feed.Subscription, of feed: Sealed<Feed>, into effects: inout Effects
+  ) -> Rejection? {
+    guard let index = subscriber(feed.signer, signingWith: feed.body.key) else {
+      return .notMember(feed.signer)
+    }
+    var subscriber = feeding.subscribers[index]
+    defer { feeding.subscribers[index] = subscriber }
+    let isNew = subscription.isRepeated || now >= subscriber.endsAt
+    subscriber.key = feed.body.key
+    // A certificate is free only once.
+    let certified = max(subscriber.subscription.certified, subscription.certified)
+    subscriber.subscription = subscription
+    subscriber.subscription.certified = certified
+    subscriber.endsAt = subscription.limit > 0 ? now + feedRound * 8 : 0
+    subscriber.sent = isNew ? subscription.received : max(subscriber.sent, subscription.received)
+    subscriber.unconfirmedBytes = size(ofBlocksAfter: subscription.received, upTo: subscriber.sent)
+
+    let next = subscriber.sent.next
+    let needsState =
+      subscription.needsState || next <= execution.executed && !window.isDecided(next)
+    // An answer without news shows an idle follower that this source is alive.
+    guard subscription.limit > 0, isNew || needsState || subscription.knownEpoch < position.epoch
+    else { return nil }
+    guard subscriber.spend(PeerAllowances.manifestCost, at: now) else { return .overQuota }
+    subscriber.subscription.certified = subscription.certified
+    if needsState {
+      offerState(to: subscriber.id, knownEpoch: subscription.knownEpoch, into: &effects)
+    } else {
+      reportProgress(to: &subscriber, into: &effects)
+    }
+    return nil
+  }
+
+  mutating func serve(
+    _ query: StateQuery, of feed: Sealed<Feed>, into effects: inout Effects
+  ) -> Rejection? {
+    guard let index = subscriber(feed.signer, signingWith: feed.body.key) else {
+      return .notMember(feed.signer)
+    }
+    // While this replica fetches a state, it has pages that are newer than its list of followers.
+    guard !lacksState, verifier.latestEpoch == position.epoch else { return .aboveWindow }
+    let sequence = feed.statement.sequence
+    let isKept = checkpoints.servable(at: sequence) != nil
+    let cost = isKept ? 2 * PeerAllowances.chunkCost : PeerAllowances.manifestCost
+    guard feeding.subscribers[index].spend(cost, at: now) else { return .overQuota }
+    if !isKept { offerState(to: feed.signer, knownEpoch: query.knownEpoch, into: &effects) }
+    checkpoints.recordAsked(for: sequence, by: fetcher(feed.signer), at: now)
+    effects.append(
+      .serve(ChunkTicket(sequence: sequence, query: query, replica: feed.signer, isForFeed: true)))
+    return nil
+  }
+
+  /// The seat under which a state is kept for a subscriber. Those of followers lie beyond any
+  /// member's.
+  private func fetcher(_ id: ReplicaID) -> Seat {
+    feeding.place(of: id).map { Seat(Membership.memberLimit + 1 + $0) } ?? account(of: id)
+  }
+
+  private mutating func size(
+    ofBlocksAfter first: SequenceNumber, upTo last: SequenceNumber
+  ) -> Int {
+    var sequence = last
+    var size = 0
+    while sequence > first, let block = window.decision(at: sequence)?.block {
+      size += block.footprint
+      sequence = sequence.previous
+    }
+    return size
+  }
+
+  // MARK: Answers
+
+  /// Sends all subscribers what is new. A block is sent only after its execution, so a follower
+  /// never gets the one that removes it, or a later one.
+  mutating func feedSubscribers(into effects: inout Effects) {
+    guard execution.isTrusted else { return }
+    for index in feeding.subscribers.indices where now < feeding.subscribers[index].endsAt {
+      var subscriber = feeding.subscribers[index]
+      guard key(ofSubscriber: subscriber.id) == subscriber.key else { continue }
+      sendBlocks(to: &subscriber, into: &effects)
+      if position.low > subscriber.subscription.certified,
+        checkpoints.servable(at: position.low) != nil
+      {
+        reportProgress(to: &subscriber, into: &effects)
+      }
+      feeding.subscribers[index] = subscriber
+    }
+  }
+
+  private mutating func sendBlocks(
+    to subscriber: inout Feeding.Subscriber, into effects: inout Effects
+  ) {
+    while subscriber.sent < min(subscriber.subscription.limit, execution.executed),
+      subscriber.unconfirmedBytes < parameters.unconfirmedFeedBytes,
+      let decision = window.decision(at: subscriber.sent.next),
+      decision.sequence > subscriber.furthest
+        || subscriber.spend(PeerAllowances.cost(of: decision.block), at: now)
+    {
+      send(.decision(decision), at: decision.sequence, to: subscriber.id, into: &effects)
+      subscriber.sent = decision.sequence
+      subscriber.furthest = max(subscriber.furthest, decision.sequence)
+      subscriber.unconfirmedBytes += decision.block.footprint
+    }
+  }
+
+  private mutating func reportProgress(
+    to subscriber: inout Feeding.Subscriber, into effects: inout Effects
+  ) {
+    let known = subscriber.subscription
+    let manifest = manifest(after: known.knownEpoch, offeringState: position.low > known.certified)
+    subscriber.subscription.certified = max(known.certified, servableCertificate?.sequence ?? 0)
+    send(.progress(manifest), to: subscriber.id, into: &effects)
+  }
+
+  private mutating func offerState(
+    to id: ReplicaID, knownEpoch: Epoch, into effects: inout Effects
+  ) {
+    checkpoints.recordOffer(to: fetcher(id), at: now)
+    send(.offer(manifest(after: knownEpoch, offeringState: true)), to: id, into: &effects)
+  }
+}

@@ -1,0 +1,193 @@
+/// A follower's side of its feed.
+///
+/// A follower is a replica that the latest known epoch doesn't list. It sees no votes. One source
+/// at a time sends it decided blocks, which it verifies and executes, and certificates, with which
+/// it compares its states.
+///
+/// ```
+/// when                                  the follower
+/// ------------------------------------  -----------------------------------------------
+/// it has received several blocks        confirms them, so that the source sends more
+/// a round has passed without a block    subscribes at the next source
+/// a source has had eight rounds         the same: a faulty source may merely be slow
+/// a source offers a state               fetches it from all sources
+/// an epoch lists it                     is a member like any other
+/// ```
+struct Following: Sendable {
+  fileprivate static let roundsPerTurn: UInt64 = 8
+  fileprivate static let blocksPerConfirmation: UInt64 = 16
+
+  var sources: [ReplicaID] = []
+  fileprivate var turn = 0
+  fileprivate var subscription: Feed.Subscription?
+  fileprivate var unconfirmedBytes = 0
+  fileprivate var hasProgress = false
+  fileprivate var lastHeard: (source: ReplicaID, at: Micros)?
+  /// Certificates that wait for this replica's own states, in order. If they moved the window at
+  /// once, a follower that is always a little behind would never compare a state, or shorten its
+  /// journal.
+  fileprivate var certificates: [CheckpointCertificate] = []
+
+  private var allowances: [ReplicaID: PeerAllowances] = [:]
+
+  fileprivate var source: ReplicaID { sources[turn % sources.count] }
+
+  /// Answers may arrive after their source's turn. Without a limit on those, a faulty source could
+  /// keep the inbox full.
+  mutating func admits(bytes: Int, from peer: ReplicaID, isFetching: Bool, at now: Micros) -> Bool {
+    guard sources.contains(peer) else { return false }
+    let cost = min(1 + Int64(bytes >> (isFetching ? 18 : 10)), PeerAllowances.capacity / 2)
+    return peer == source
+      || allowances[peer, default: PeerAllowances(peers: 1)].spend(cost, by: Seat(0), at: now)
+  }
+}
+
+extension Replica {
+  /// Whether this replica gets its blocks from its sources, and takes no part in the agreement.
+  @inline(__always)
+  public var isFollower: Bool { !following.sources.isEmpty && !lineage.hasMember(id) }
+
+  /// The source that was heard last, or nil if all have been silent for a while.
+  package var activeSource: ReplicaID? {
+    let silence = feedRound * UInt64(4 + following.sources.count)
+    return following.lastHeard.flatMap { now - $0.at <= silence ? $0.source : nil }
+  }
+
+  /// The length of a follower's round. It measures no round trips.
+  var feedRound: Micros { max(.milliseconds(1), Micros(parameters.viewTimeout) / 2) }
+
+  mutating func send(
+    _ content: Feed.Content, at sequence: SequenceNumber = 0, to peer: ReplicaID,
+    into effects: inout Effects
+  ) {
+    let sealed = seal(.feed, Feed(content, by: signer.publicKey), view: 0, sequence: sequence)
+    effects.append(.send(.feed(sealed), to: peer))
+  }
+
+  mutating func receive(_ feed: Sealed<Feed>, into effects: inout Effects) -> Rejection? {
+    switch feed.body.content {
+    case .subscribe(let subscription): return serve(subscription, of: feed, into: &effects)
+    case .fetch(let query): return serve(query, of: feed, into: &effects)
+    default: guard following.sources.contains(feed.signer) else { return .unsolicited }
+    }
+    following.lastHeard = (feed.signer, now)
+    switch feed.body.content {
+    case .decision(let decision):
+      // Blocks after a lost one are no progress. Repeated ones are, or a narrow link would fill
+      // with further copies.
+      let next = lastReceived().next
+      if decision.sequence == next || decision.sequence < next && feed.signer == following.source {
+        following.hasProgress = true
+      }
+      following.unconfirmedBytes += decision.block.footprint
+      return receive(decision, into: &effects)
+    // While blocks still arrive in time, no source may make this replica skip some.
+    case .offer(let manifest)
+    where lacksState || following.subscription?.isRepeated == true
+      || manifest.certificate?.sequence ?? 0 > window.high:
+      return receive(manifest, from: feed.signer, into: &effects)
+    case .progress(let manifest), .offer(let manifest):
+      for change in manifest.lineage { _ = learn(change, into: &effects) }
+      if let certificate = manifest.certificate { hold(certificate) }
+      return nil
+    case .chunk(let chunk): return receive(chunk, from: feed.signer, into: &effects)
+    case .subscribe, .fetch: return nil
+    }
+  }
+
+  // MARK: Subscribing
+
+  /// The last block that this replica can accept before its window moves.
+  private mutating func feedLimit() -> SequenceNumber { min(window.high, position.possibleEnd) }
+
+  private mutating func lastReceived() -> SequenceNumber {
+    var last = execution.executed
+    while window.isDecided(last.next) { last = last.next }
+    return last
+  }
+
+  /// Renews the subscription, or moves it to the next source.
+  mutating func beginFeedRound(into effects: inout Effects) {
+    let isStalled = !exchange(&following.hasProgress, with: false)
+    let previous = following.source
+    if following.subscription != nil,
+      isStalled || rounds.number.isMultiple(of: Following.roundsPerTurn)
+    {
+      following.turn += 1
+    }
+    if following.source != previous {
+      send(.subscribe(Feed.Subscription(received: 0, limit: 0)), to: previous, into: &effects)
+    }
+    subscribe(isStalled: isStalled, into: &effects)
+    // The members may have given this replica a seat that its sources don't know of. They then
+    // connect to it.
+    if isStalled, rounds.number.isMultiple(of: 4) { askForManifest(into: &effects) }
+  }
+
+  private mutating func subscribe(isStalled: Bool, into effects: inout Effects) {
+    var subscription = Feed.Subscription(
+      received: lastReceived(), limit: feedLimit(),
+      certified: following.certificates.last?.sequence ?? position.low,
+      knownEpoch: verifier.latestEpoch)
+    subscription.isRepeated = isStalled
+    subscription.needsState =
+      !execution.isTrusted
+      || isStalled && execution.unsaved == 0
+        && (needsTransfer || execution.executed >= subscription.limit)
+    following.subscription = subscription
+    following.unconfirmedBytes = 0
+    send(.subscribe(subscription), to: following.source, into: &effects)
+  }
+
+  /// Uses the certificates whose time has come, and tells the source before it runs out of room.
+  mutating func follow(into effects: inout Effects) {
+    useCertificates(into: &effects)
+    guard isFollower, let last = following.subscription else { return }
+    let received = lastReceived()
+    let needsRoom =
+      feedLimit() > last.limit && received.advanced(by: parameters.window / 2) >= last.limit
+    if needsRoom || verifier.latestEpoch > last.knownEpoch
+      || received.distance(after: last.received) >= Following.blocksPerConfirmation
+      || following.unconfirmedBytes > parameters.unconfirmedFeedBytes / 4
+    {
+      subscribe(isStalled: false, into: &effects)
+    }
+  }
+
+  // MARK: Certificates
+
+  /// The lineage keeps those at the ends of epochs.
+  private mutating func hold(_ certificate: CheckpointCertificate) {
+    guard isFollower, !certificate.endsEpoch, certificate.sequence > position.low,
+      !following.certificates.contains(where: { $0.sequence == certificate.sequence })
+    else { return }
+    following.certificates.append(certificate)
+    following.certificates.sort { $0.sequence < $1.sequence }
+    if following.certificates.count > parameters.window { following.certificates.removeLast() }
+  }
+
+  private mutating func useCertificates(into effects: inout Effects) {
+    guard execution.isTrusted else { return }
+    let low = position.low
+    let epoch = position.epoch
+    following.certificates.removeAll { $0.sequence <= low || $0.epoch < epoch }
+    while let next = following.certificates.first, next.epoch == position.epoch {
+      // Without any certificate for the present window, a later one has to move it.
+      let isBlocked = execution.executed >= feedLimit() && execution.unsaved == 0
+      guard checkpoints.image(at: next.sequence) != nil || isBlocked else { break }
+      following.certificates.removeFirst()
+      if verifier.termFault(of: next) == nil { learn(next, into: &effects) }
+    }
+    if let end = lineage.change(to: position.epoch.next)?.certificate,
+      checkpoints.image(at: end.sequence) != nil
+    {
+      learn(end, into: &effects)
+    }
+  }
+}
+
+extension Parameters {
+  /// The size of the blocks that may be on their way to a follower: half of what its connection can
+  /// queue.
+  var unconfirmedFeedBytes: Int { queueBytes / 2 }
+}

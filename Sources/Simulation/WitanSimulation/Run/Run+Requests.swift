@@ -1,0 +1,69 @@
+import Witan
+import WitanDraw
+import WitanEvents
+
+/// The requests and reads that the clients of a run send.
+extension Run {
+  /// The load that clients generate.
+  public struct Load: Sendable {
+    /// The number of operations in a request.
+    public var operations = 1
+    /// The number of requests and reads that each client has at once.
+    public var calls = 1
+    /// The maximum number of requests.
+    public var asks = UInt64.max
+    /// The number of keys, at most 256. With few keys, concurrent requests conflict.
+    public var keys: UInt64 = 8
+    /// The share of reads: of the latest state, of a certified one, and of events.
+    public var reads = 0.25
+    /// The number of bytes in a value, at least eight. Each value is unique, so that reads identify
+    /// the write.
+    public var valueSize = 32
+    /// If given, the first value of a quarter of the requests has this size.
+    public var largeValueSize: Int?
+    /// The time after which a client abandons a request; nil is never.
+    public var clientTimeout: Micros?
+    /// The number of blocks for which a client pauses after each request. The first client never
+    /// pauses.
+    public var rest: UInt64 = 0
+
+    /// Requests with one operation, and a quarter of reads.
+    public init() {}
+  }
+
+  mutating func wakeRested() {
+    while isAsking, let first = resting.first,
+      decidedFinally.distance(after: first.since) > load.rest
+    {
+      askNext(resting.removeFirst().client)
+    }
+  }
+
+  /// Has each client that neither waits nor pauses send its next request.
+  mutating func askIdleClients() {
+    if !isAsking { resting = [] }
+    for client in cluster.clients.indices
+    where cluster.unfinished(of: client) == 0 && !resting.contains(where: { $0.client == client }) {
+      for _ in 0..<load.calls { askNext(client) }
+    }
+  }
+
+  mutating func askNext(_ client: Int) {
+    guard asked < load.asks else { return }
+    asked += 1
+    guard let call = workload.nextCall(of: client, in: &self) else { return }
+    if case .events = call.kind { feeds.insert(asked) }
+    // Such a read may wait for a write that only this client would make.
+    let limit = call.provedAfter == nil ? nil : Micros.milliseconds(500)
+    cluster.ask(
+      client, .call(call, tag: asked, timeout: (load.clientTimeout ?? limit).map { Duration($0) }))
+  }
+
+  package func eventCursor(of client: Int) -> EventCursor { cursors[client] ?? .start }
+
+  /// The earliest block for a proved read: the latest certified one, the next one, or zero. Zero
+  /// tests that the client doesn't accept an older state than it has seen.
+  package mutating func recentlyCertified() -> SequenceNumber {
+    draw.pick([certified, min(certified.next, decidedFinally), 0]) ?? 0
+  }
+}

@@ -1,0 +1,1 @@
+../../../../Sources/Runtime/JavaScriptClient/witan.js

@@ -1,0 +1,44 @@
+import Testing
+
+@testable import Witan
+@testable import WitanSimulation
+
+/// r4 and r5 ask the members. r6 and r7 ask only those two.
+struct FollowerTests {
+  private func scenario(_ lines: String) throws -> Scenario {
+    let text =
+      "followers 4;checkpoint 2;window 4;blocks 24;view-timeout 200ms;certification-delay 50ms;\(lines)"
+    return try Scenario(parsing: text.replacing(";", with: "\n"), in: Catalogue())
+  }
+
+  // A trial demands that each follower with a correct source ends with the members' blocks and state.
+  @Test(arguments: [
+    ("0s..3s crash 6", Milestone.stateTransfer), ("0s..3s crash 4-7", .stateTransfer),
+    ("500ms..1s wipe 4", .diskDamaged), ("0s..1s bug 4", .stateTransfer),
+    ("0s reconfigure 0* 1 2 6", .learner),
+    ("0s reconfigure 0* 1* 2* 3*;0s..4s crash 7", .stateTransfer),
+  ])
+  func `followers catch up after an incident`(lines: String, milestone: Milestone) throws {
+    let trial = try Trial(of: scenario(lines))
+    #expect(trial.violations.isEmpty && trial.reached.contains(milestone))
+    #expect(!trial.reached.contains(.excused))
+  }
+
+  @Test(arguments: [4, 6])
+  func `a removed follower gets no later block, and the others continue`(removed: Int) throws {
+    var cluster = try Cluster(scenario("").configuration)
+    cluster.approve(.restrict(true))
+    cluster.run(for: .seconds(5))
+    let last = cluster.replica(at: 0).executed
+    #expect(last > 0 && cluster.followedByAll == last)
+
+    cluster.approve(.remove(ReplicaID(UInt32(removed))))
+    cluster.approve(.set(["window": 6]))
+    cluster.run(for: .seconds(30))
+    let latest = cluster.replica(at: 0).executed
+    #expect(latest > last.advanced(by: 4))
+    for node in 4...7 {
+      #expect(cluster.replica(at: node).executed == (node == removed ? last : latest))
+    }
+  }
+}
