@@ -68,7 +68,7 @@ extension Cluster {
       return fabric.drop(index, at: node)
     }
     if administration.isActive || configuration.parameters.epochLength > 0,
-      isDisconnected(fabric.packets[index].sender, from: node)
+      lacksConnection(for: index, to: node)
     {
       return fabric.drop(index, at: node)
     }
@@ -78,7 +78,13 @@ extension Cluster {
 
   /// Whether one of two correct machines has closed the other's connection, because that was
   /// removed. Faulty machines keep theirs, so that they can attack the replica.
-  private mutating func isDisconnected(_ sender: Int, from receiver: Int) -> Bool {
+  private mutating func lacksConnection(for packet: UInt32, to receiver: Int) -> Bool {
+    switch fabric.packets.content(at: packet) {
+    // Feeds and administrators have connections of their own.
+    case .message(.feed), .request: return false
+    default: break
+    }
+    let sender = fabric.packets[packet].sender
     guard sender < machines.count, machines[sender].isHonest, machines[receiver].isHonest else {
       return false
     }
