@@ -23,6 +23,9 @@ public struct AgreementChecker: Checker {
     var isKnown = true
   }
 
+  /// The machines that have found their states wrong. They may still finish a block that they had
+  /// begun.
+  private var underRepair = NodeSet()
   public var context: CheckerContext
   public private(set) var findings = Findings()
   private var order: [SequenceNumber: Position] = [:]
@@ -55,8 +58,12 @@ public struct AgreementChecker: Checker {
     case .report(.transferBegan(let sequence)):
       standings[observation.node].furthest = max(standings[observation.node].furthest, sequence)
     // A damaged state is replaced by the last certified one, which may be earlier.
-    case .started, .report(.damaged), .report(.diverged):
+    case .report(.damaged), .report(.diverged):
       standings[observation.node].isKnown = false
+      underRepair.insert(observation.node)
+    case .started:
+      standings[observation.node].isKnown = false
+      underRepair.remove(observation.node)
     case .restored(let sequence, _): restored(sequence, observation)
     default: break
     }
@@ -141,7 +148,9 @@ public struct AgreementChecker: Checker {
   /// An installed state must not go back: the machine would execute requests again.
   private mutating func installed(_ summary: CheckpointSummary, _ observation: Observation) {
     let standing = standings[observation.node]
-    if standing.isKnown, summary.sequence < standing.executed {
+    let isRepair = underRepair.contains(observation.node)
+    underRepair.remove(observation.node)
+    if standing.isKnown, !isRepair, summary.sequence < standing.executed {
       findings.add(
         .order, at: observation, summary.sequence,
         detail:
