@@ -39,9 +39,28 @@ extension Run {
     }
   }
 
+  /// The blocks beyond the target that are decided at full speed while a member is behind.
+  private static let fullSpeedLead: UInt64 = 256
+
+  /// A member with long time-outs may need a minute to catch up. On fast links, the others would
+  /// decide so many blocks meanwhile that the run took hours. Clients therefore pause for longer
+  /// with each further block. They don't stop, because the member must catch up under load.
+  mutating func askOrSlowDown(_ client: Int) {
+    let excess = decidedFinally.distance(after: target.advanced(by: Self.fullSpeedLead))
+    guard excess > 0, !isDone else { return askNext(client) }
+    slowed.append((client, cluster.now + .milliseconds(excess)))
+  }
+
+  mutating func wakeSlowed() {
+    while isAsking, let first = slowed.first, first.until <= cluster.now {
+      askNext(slowed.removeFirst().client)
+    }
+  }
+
   /// Has each client that neither waits nor pauses send its next request.
   mutating func askIdleClients() {
     if !isAsking { resting = [] }
+    slowed = []
     for client in cluster.clients.indices
     where cluster.unfinished(of: client) == 0 && !resting.contains(where: { $0.client == client }) {
       for _ in 0..<load.calls { askNext(client) }

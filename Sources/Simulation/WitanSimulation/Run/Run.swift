@@ -105,6 +105,8 @@ public struct Run: Sendable {
   var isAsking = true
   /// The pausing clients, and the last block when their pause began.
   var resting: [(client: Int, since: SequenceNumber)] = []
+  /// The clients that are slowed down while a member catches up, and the ends of their pauses.
+  var slowed: [(client: Int, until: Micros)] = []
   /// The recorded batches; nil if the caller takes them from the observations.
   var recorded: [Event]?
   /// The kind of violation that ends the run; nil if none does.
@@ -212,6 +214,7 @@ public struct Run: Sendable {
     onObservations: ([Observation]) -> Void = { _ in }
   ) -> Bool {
     guard cluster.step() else { return false }
+    if !slowed.isEmpty { wakeSlowed() }
     if cluster.fabric.log.hasNews {
       processObservations(onDecision: onDecision, onObservations: onObservations)
     }
@@ -273,7 +276,7 @@ public struct Run: Sendable {
         cursors[finished.client] = batch.cursor
       }
       guard isAsking else { return }
-      if load.rest == 0 || finished.client == 0 { return askNext(finished.client) }
+      if load.rest == 0 || finished.client == 0 { return askOrSlowDown(finished.client) }
       resting.append((finished.client, decidedFinally))
     case .sent(let message, _):
       if oracle.context.faulty.contains(observation.node), let index = indexes[observation.node],
