@@ -53,7 +53,11 @@ extension Preparation {
       "witan cluster --data net --application ledger --adversary double-voter &"),
     Preparation(for: "rollup net", "witan cluster --data net --application rollup &"),
     Preparation(for: "slash net", "witan cluster --data net --application rollup &"),
-    Preparation(for: "net", unless: "cluster ledger rollup slash", "witan cluster --data net &"),
+    Preparation(
+      for: "ask net", "witan keygen --out validator --json | jq .publicKey >query.json",
+      "witan cluster --data net --application rollup &"),
+    Preparation(
+      for: "net", unless: "cluster ledger rollup slash ask", "witan cluster --data net &"),
     Preparation(for: "dashboard --rpc", "witan cluster --data net &"),
   ]
 

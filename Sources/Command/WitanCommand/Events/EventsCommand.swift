@@ -15,8 +15,8 @@ enum EventsCommand {
         + "before or after the command."
     ],
     examples: [
-      Example("witan rollup --events run.sqlite", "records a run"),
-      Example("witan events run.sqlite summary", "prints its totals"),
+      Example("witan events run.sqlite summary", "prints the totals of a run"),
+      Example("witan events run.sqlite key", "prints a line for each slot"),
     ],
     subcommands: [
       key, timeline, summary, view, export, InactivityCommand.command,

@@ -40,6 +40,10 @@ struct RowSelection: Sendable {
     var (key, types) = try table.order(byIndex: index)
     let needed = given.count + (prefix ?? start ?? end == nil ? 0 : 1)
     guard isOneRow ? needed == types.count : needed <= types.count else {
+      guard !application.isPlainText else {
+        throw Diagnostic(
+          "a key is one word", remedy: "leave out the table's name, and quote a key with spaces")
+      }
       let parts = types.isEmpty ? "no part" : types.map { "\($0)" }.listed(by: "and")
       throw Diagnostic(
         "the key of \((index ?? table.layout.name).quoted) consists of \(parts)",
