@@ -59,6 +59,17 @@ struct ChainedRequestTests {
     }
   }
 
+  @Test func `the end of the trusting period ends each request of a chain once`() throws {
+    var client = try busyClient(size: 100) { $0.epochLength = $0.window }
+    for tag in UInt64(4)...40 { try client.handle(swap(tag, size: 100)) }
+    var session = client.engine.session
+    try #require(session.unfinished == 4)
+    var effects: [ClientSession.Effect] = []
+    session.handle(.abandon(tag: 0), at: .seconds(15 * 86_400), into: &effects)
+    #expect(effects.count { if case .finished = $0 { true } else { false } } == 4)
+    #expect(session.unfinished == 0)
+  }
+
   @Test func `a leader can't run a chained request first`() throws {
     var cluster = try ManualCluster()
     let put = KeyValueStore.Command.put(key: [1], value: [1]).bytes

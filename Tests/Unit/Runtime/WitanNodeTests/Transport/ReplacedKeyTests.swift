@@ -11,37 +11,6 @@ import WitanTestSupport
 /// Two members, whose keys are both replaced in the next epoch.
 @Suite("Connections with replaced keys", .patience(seconds: 60))
 struct ReplacedKeyTests {
-  /// A transport, and the frames that it has received.
-  private final class Peer: Sendable {
-    let transport: TCPTransport
-    let frames = Mutex<Set<[UInt8]>>([])
-    /// The number of connections that have ended, or have failed to open.
-    let losses = Atomic(0)
-
-    init(_ transport: TCPTransport) throws {
-      self.transport = transport
-      _ = try transport.start { [weak self] events in
-        for event in events {
-          switch event {
-          case .frame(let frame, _): _ = self?.frames.withLock { $0.insert(frame) }
-          case .disconnected, .unreachable: self?.losses.add(1, ordering: .relaxed)
-          default: break
-          }
-        }
-      }
-    }
-
-    func has(_ frame: [UInt8]) -> Bool { frames.withLock { $0.contains(frame) } }
-
-    /// Repeats frames, in order, until the last one has arrived.
-    func send(_ frames: [UInt8]..., to id: ReplicaID, at peer: Peer) async throws {
-      while !peer.has(frames[frames.count - 1]) {
-        transport.send(frames.map { OutgoingFrame($0, to: .replica(id)) })
-        try await Task.sleep(for: .milliseconds(20))
-      }
-    }
-  }
-
   private let network: NodeFixture
   private let newKeys: [Ed25519.SecretKey]
 
@@ -53,7 +22,7 @@ struct ReplacedKeyTests {
   /// A hidden peer listens at another address than the member's.
   private func start(
     _ id: ReplicaID, hasNewKey: Bool, knowsChange: Bool, isHidden: Bool = false
-  ) throws -> Peer {
+  ) throws -> TransportPeer {
     let transport = try TCPTransport(
       genesis: network.genesis, identity: id,
       key: (hasNewKey ? newKeys : network.keys)[Int(id.rawValue)],
@@ -61,7 +30,7 @@ struct ReplacedKeyTests {
       peers: network.addresses)
     let members = newKeys.enumerated().map { Member(id: ReplicaID(UInt32($0)), key: $1.publicKey) }
     if knowsChange { transport.admit(members) }
-    return try Peer(transport)
+    return try TransportPeer(transport)
   }
 
   private func frame(_ kind: StatementKind, _ mark: UInt8 = 0) -> [UInt8] {

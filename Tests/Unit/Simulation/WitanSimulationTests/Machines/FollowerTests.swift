@@ -41,4 +41,29 @@ struct FollowerTests {
       #expect(cluster.replica(at: node).executed == (node == removed ? last : latest))
     }
   }
+
+  @Test func `no follower or source can fill an inbox`() throws {
+    var cluster = try Cluster(scenario("").configuration)
+    cluster.run(for: .seconds(5))
+    func admitted(
+      _ direction: Feed.Direction, bytes: Int = 200, from peer: ReplicaID, by replica: inout Replica
+    ) -> Int {
+      (0..<1_000).count { _ in replica.admits(direction, bytes: bytes, from: peer, at: cluster.now)
+      }
+    }
+    let burst = 1...Int(PeerAllowances.capacity)
+
+    var member = cluster.replica(at: 0)
+    #expect(admitted(.toSource, bytes: Feed.questionBytes + 1, from: 4, by: &member) == 0)
+    #expect(admitted(.toSource, from: 99, by: &member) == 0)
+    #expect(admitted(.toFollower, from: 4, by: &member) == 0)
+    for peer: ReplicaID in [4, 5] {
+      let count = admitted(.toSource, from: peer, by: &member)
+      #expect(burst.contains(count))
+    }
+
+    var follower = cluster.replica(at: 6)
+    let counts = [4, 5].map { admitted(.toFollower, from: $0, by: &follower) }.sorted()
+    #expect(burst.contains(counts[0]) && counts[1] == 1_000, "only one source has the turn")
+  }
 }

@@ -50,7 +50,9 @@ struct Welcome: NodeAgent {
     .init("guestbook_bytes", "The size of the text.") { $0[Guestbook.text]?.count ?? 0 }
   ]
   hooks.methods = { service in
-    let size = RPCMethod("guestbook_getSize", "The size of the text.", returns: .count) { _ in
+    let size = RPCMethod(
+      "guestbook_getSize", "The size of the text.", returns: .count, needsToken: false
+    ) { _ in
       .count(try service.read { $0[Guestbook.text]?.count ?? 0 })
     }
     return [size]
