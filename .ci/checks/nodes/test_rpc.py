@@ -11,7 +11,7 @@ import unittest
 from pathlib import Path
 
 import jsonschema
-from processes import CLAIMS, WITAN, Network, Server, folder, free_port, wait_for, witan
+from processes import CLAIMS, Network, Server, folder, free_port, wait_for, witan
 from prometheus_client.parser import text_string_to_metric_families
 
 sys.path.append(str(Path(__file__).parents[3] / "Sources/Runtime/PythonClient"))
@@ -109,7 +109,7 @@ class Ledger(unittest.TestCase):
             connection.close()
 
     def test_malformed_bodies_cause_no_failure_and_no_growth(self):
-        node, draw, count = self.network.nodes[3], random.Random(1), int(os.environ.get("WITAN_BODIES", 100_000))
+        node, draw, count = self.network.nodes[3], random.Random(1), 100_000
         names = [method["name"] for method in node.call("rpc.discover")["methods"]]
         values = [None, True, -1, 0, 1, 2**63, 2**64 - 1, 2**64, 1e308, "", "0x", "0x0", "ff" * 32, "\u0000", "é" * 99, [], {}, [[]], ["x"], {"a": 1}]
 

@@ -80,7 +80,6 @@ public struct RollupResult: Sendable {
   /// Includes proven ones.
   public let pendingTransactions: UInt64
   public let provenTransactions: UInt64
-  public let lastPending: Micros
   public let lastProven: Micros
   /// Runs of slots without a block, by length.
   public let failedRuns: [(length: Int, count: Int)]

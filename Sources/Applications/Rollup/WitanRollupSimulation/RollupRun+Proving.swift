@@ -229,7 +229,7 @@ extension RollupRun {
     let deposits = Amount.tokens(1_000_000).units - treasury.deposits.units
     return RollupResult(
       tips: tips, pendingTransactions: pending, provenTransactions: proven,
-      lastPending: lastPending, lastProven: lastProven,
+      lastProven: lastProven,
       failedRuns: runs.sorted { $0.key < $1.key }.map { ($0.key, $0.value) },
       rewards: Amount.tokens(100_000).units - treasury.rewards.units + deposits,
       slashed: treasury.burnt.units, l1Fees: UInt64(clamping: l1.feesPaid), syncTime: syncTime)

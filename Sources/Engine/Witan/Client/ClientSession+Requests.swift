@@ -110,11 +110,11 @@ extension ClientSession {
 
   /// Whether the reply is to a request in progress. Others are ignored without a signature check.
   package func awaits(_ reply: Reply) -> Bool {
-    awaited.map(reply.answers) == true || followers.contains { reply.answers($0.request) }
+    awaited.map(reply.answers) == true || chained.contains { reply.answers($0.request) }
   }
 
   mutating func receive(_ reply: Reply, into effects: inout [Effect]) {
-    guard awaited.map(reply.answers) == true else { return keepForFollower(reply) }
+    guard awaited.map(reply.answers) == true else { return keepForChained(reply) }
     guard reply.statement.epoch == light.epoch else {
       if reply.statement.epoch > light.epoch {
         followEpochs(asking: reply.signer, into: &effects)
@@ -296,6 +296,6 @@ extension ClientSession {
       effects.append(.relieved)
     }
     effects.append(.finished(tag: bundle.tag, completion))
-    if let signed, !followers.isEmpty { continueChain(after: signed, completion, into: &effects) }
+    if let signed, !chained.isEmpty { continueChain(after: signed, completion, into: &effects) }
   }
 }

@@ -63,7 +63,7 @@ package struct ClientSession: Sendable {
   var phase: Phase = .idle
   var number: UInt64
   /// The requests with the next numbers, which are chained to the present one.
-  var followers: [Follower] = []
+  var chained: [ChainedRequest] = []
   /// The latest probe: a request that is never valid, because no sequence is that low. Every
   /// replica refuses it, and its reply contains the last sequence that it executed, and the last
   /// number of this key.
@@ -129,7 +129,7 @@ package struct ClientSession: Sendable {
 
   /// The number of bundles and reads in progress.
   package var unfinished: Int {
-    var count = reads.count + followers.count
+    var count = reads.count + chained.count
     if case .idle = phase {} else { count += 1 }
     return count
   }
@@ -146,7 +146,7 @@ package struct ClientSession: Sendable {
     case .idle: ofReads
     case .probing(let bundle): ofReads + [bundle.tag]
     case .requesting(let outstanding):
-      ofReads + [outstanding.bundle.tag] + followers.map(\.bundle.tag)
+      ofReads + [outstanding.bundle.tag] + chained.map(\.bundle.tag)
     }
   }
 
@@ -190,7 +190,7 @@ package struct ClientSession: Sendable {
       // members can't make a client send faster.
       unansweredRepetitions = heard > heardBefore ? 0 : unansweredRepetitions + 1
       sendRequest(into: &effects)
-      repeatFollowers(into: &effects)
+      repeatChained(into: &effects)
       followEpochsIfUnconfirmed(into: &effects)
     case .read(let number):
       guard let index = reads.firstIndex(where: { $0.query.number == number }),
@@ -240,7 +240,7 @@ package struct ClientSession: Sendable {
     lastNumbers = [:]
     confirmations = [:]
     if case .requesting(let outstanding) = phase,
-      ([outstanding.request] + followers.map(\.request)).contains(where: {
+      ([outstanding.request] + chained.map(\.request)).contains(where: {
         $0.footprint > parameters.requestByteLimit
       })
     {

@@ -186,7 +186,7 @@ public struct Host: Sendable {
   public var isDiskHanging: Bool { engine.isDiskHanging }
 
   /// The maximum number of `.solve` actions in progress.
-  public var solverRunsAtOnce: Int {
+  public var solverConcurrency: Int {
     get { hosted.claims.width }
     set { hosted.claims.width = max(1, newValue) }
   }

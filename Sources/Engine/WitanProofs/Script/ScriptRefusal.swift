@@ -14,7 +14,7 @@ public struct ScriptRefusal: Error, Hashable, Sendable {
     case invalidUTF8
     /// A character isn't allowed here.
     case character(UInt8)
-    /// A string, symbol or parenthesis isn't closed.
+    /// A string or quoted symbol isn't closed.
     case unclosed(Opening)
     /// A number isn't valid in SMT-LIB.
     case malformedNumber
@@ -76,7 +76,6 @@ public struct ScriptRefusal: Error, Hashable, Sendable {
   public enum Opening: String, Hashable, Sendable {
     case string = "string"
     case quotedSymbol = "quoted symbol"
-    case parenthesis = "parenthesis"
   }
 
   /// An expected token or expression; the raw value is used in messages.

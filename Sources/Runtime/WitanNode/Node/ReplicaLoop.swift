@@ -78,7 +78,7 @@ final class ReplicaLoop {
     signer = Signer(configuration.key)
     requestDue = agent == nil ? nil : 0
     self.host.delegated = [.judging, .blocks]
-    self.host.solverRunsAtOnce = solver?.width ?? 1
+    self.host.solverConcurrency = solver?.width ?? 1
     self.host.sources = configuration.sources.keys.sorted()
     self.host.auditPeriod = configuration.auditPeriod
     self.host.checkingThreads = configuration.checkingThreads ?? SystemThread.processors

@@ -8,8 +8,9 @@ extension DataFolder {
   static let backupName = "journal.backup"
 
   /// The blocks and pages in the folder or backup, as far as they can be read. Another process may
-  /// run the node. Journals that were moved aside count if `isComplete` is set.
-  public func remains(isComplete: Bool = true) throws -> Succession.Source {
+  /// run the node. A node moves a journal aside when it distrusts it; such journals are read, too,
+  /// unless you exclude them.
+  public func readHistory(includingDistrusted: Bool = true) throws -> Succession.Source {
     let names = try File.names(in: path)
     // The folder may come from another organisation. Reading a pipe would never end.
     for name in names where ["journal", "state", "lock"].contains(where: { name.hasPrefix($0) }) {
@@ -22,7 +23,7 @@ extension DataFolder {
     var records: [Journal.Record] = []
     for name in names.reversed()
     where name == "journal" || name == Self.backupName
-      || isComplete && name.hasPrefix("journal.distrusted")
+      || includingDistrusted && name.hasPrefix("journal.distrusted")
     {
       records += try journal(name).records.compactMap { try? Journal.Record(decoding: $0) }
     }

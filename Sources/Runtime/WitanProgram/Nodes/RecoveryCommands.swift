@@ -34,7 +34,7 @@ enum RecoveryCommands {
         "witan node inspect net/r0/data net/r1/data", "names the first block and row that differ"),
     ]
   ) { options, output in
-    let source = try DataFolder(options.folder ?? "").remains(isComplete: false)
+    let source = try DataFolder(options.folder ?? "").readHistory(includingDistrusted: false)
     guard let other = options.other else {
       let journal = Journal.Recovery(source.records)
       let state = journal.foundation?.summary
@@ -54,7 +54,8 @@ enum RecoveryCommands {
     }
     guard options.folder != other,
       let difference = try StateDifference(
-        source, DataFolder(other).remains(isComplete: false), ofOneNetwork: isOneNetwork)
+        source, DataFolder(other).readHistory(includingDistrusted: false),
+        ofOneNetwork: isOneNetwork)
     else {
       guard isOneNetwork else {
         throw Diagnostic("one folder has no certified state", remedy: "give another one")
@@ -190,7 +191,7 @@ enum RecoveryCommands {
     do {
       return try Succession(
         of: genesis, from: options.checkpoint.map { try TrustedCheckpoint(file: $0) },
-        sources: folders.map { try DataFolder($0).remains() })
+        sources: folders.map { try DataFolder($0).readHistory() })
     } catch Succession.Failure.conflict(let first, let second) {
       throw Diagnostic(
         "it has another history than \(folders[first].quotedPath)",

@@ -81,7 +81,6 @@ package final class SQLite: @unchecked Sendable {
   }
 
   package enum Value {
-    case blob([UInt8])
     case integer(Int64)
     case real(Double)
     case text(String)
@@ -106,7 +105,7 @@ package final class SQLite: @unchecked Sendable {
       isEmpty(column) ? nil : String(validating: blob(column), as: UTF8.self)
     }
 
-    package func blob(_ column: Int32) -> [UInt8] {
+    private func blob(_ column: Int32) -> [UInt8] {
       let count = Int(sqlite3_column_bytes(statement, column))
       guard count > 0, let base = sqlite3_column_blob(statement, column) else { return [] }
       return [UInt8](UnsafeRawBufferPointer(start: base, count: count))
@@ -166,10 +165,6 @@ package final class SQLite: @unchecked Sendable {
       let code: Int32
       switch value {
       case .integer(let number): code = sqlite3_bind_int64(statement.handle, position, number)
-      case .blob(let bytes):
-        code = bytes.withUnsafeBytes {
-          sqlite3_bind_blob(statement.handle, position, $0.baseAddress, Int32($0.count), copies)
-        }
       case .real(let number): code = sqlite3_bind_double(statement.handle, position, number)
       case .text(let text): code = sqlite3_bind_text(statement.handle, position, text, -1, copies)
       case .null: code = sqlite3_bind_null(statement.handle, position)

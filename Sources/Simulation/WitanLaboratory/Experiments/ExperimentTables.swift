@@ -59,7 +59,7 @@ struct ExperimentTables {
       // Compares scalars, because \r\n is a single character.
       let isPlain = !text.unicodeScalars.contains { ",\"\n\r".unicodeScalars.contains($0) }
       return isPlain ? text : text.doubleQuoted
-    case .null, .blob: return ""
+    case .null: return ""
     }
   }
 

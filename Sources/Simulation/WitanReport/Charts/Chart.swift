@@ -25,8 +25,6 @@ package protocol Chart: Sendable {
 /// An entry of the legend.
 package struct KeyEntry: Hashable, Sendable {
   package enum Sign: Hashable, Sendable {
-    /// A line with its markers.
-    case series(Int)
     /// A line of a ``LineChart``.
     case line(Int)
     case area(String)
@@ -91,9 +89,6 @@ extension KeyEntry {
     var canvas = Canvas()
     var width = 24
     switch sign {
-    case .series(let number):
-      canvas.line(1, 7, 23, 7, Series.line(number))
-      canvas.path(Series.dot(number, 12, 7), Series.fill(number))
     case .line(let number):
       width = 40
       canvas.line(1, 7, 39, 7, Series.patternedLine(number))
@@ -114,10 +109,6 @@ extension KeyEntry {
 /// the shape of markers.
 enum Series {
   private static let colors = 7
-
-  static func line(_ number: Int) -> String {
-    "line s\(number % colors)" + (number / colors % 2 == 1 ? " dashed" : "")
-  }
 
   /// Lines that run together for a while show through each other's gaps.
   static func patternedLine(_ number: Int) -> String { "line s\(number % colors) d\(number % 5)" }

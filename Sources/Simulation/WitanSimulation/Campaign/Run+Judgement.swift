@@ -14,7 +14,7 @@ extension Run {
     /// with it.
     package let continuation: Run?
 
-    /// Judges a run after ``Run/complete(_:onDecision:onObservations:)``.
+    /// Judges a run after ``Run/complete(_:onDecision:onObservations:unless:)``.
     package init(of run: Run, _ scenario: Scenario, _ outcome: Outcome) {
       self.outcome = outcome
       let earlier = run.violations

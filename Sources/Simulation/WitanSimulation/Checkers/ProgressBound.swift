@@ -8,21 +8,21 @@ import WitanDraw
 /// The parts, each an upper bound:
 ///
 /// * **Exchange**: the time until a message gets through. One attempt takes the longest latency, a
-///   disk's sync, the longest validation, save, query and solver runs, and the work for a full block and a
-///   view-change with a window of locks. Retransmission intervals are at most 16
-///   latencies (`Pacemaker`: latency plus four deviations of at most three latencies each) and half
-///   the maximum view time-out. With loss p, r attempts fail with probability p^r; r is chosen so that
-///   this is below one in a million.
+///   disk's sync, the longest validation, save, query and solver runs, and the work for a full
+///   block and a view-change with a window of locks. A replica repeats a message after two round
+///   trips, and backs off from there. The bound allows 16 attempts' time for each pause, but at most
+///   half the maximum view time-out. With loss p, r attempts fail with probability p^r; r is chosen
+///   so that this is below one in a million.
 /// * **Coming together**: the measured delays may be anything up to the ceiling. Within two
 ///   ceilings replicas exchange their status and every fourth time their view-changes, and join the
 ///   highest view.
 /// * **Failing views**: each view whose leader is faulty, down or cut off costs at most the
-///   maximum view time-out and an exchange. So do views whose leader is skipped by some replicas, which
-///   are within the fault bound. In round-robin order all of these may come in a row. The view of a
-///   correct leader needs three exchanges to open. Views that fail because the view time-out is shorter
-///   than an agreement cost at most twice the last one, since it doubles.
+///   maximum view time-out and an exchange. A heavy member leads more often than others, so the
+///   bound adds as many views as the fault bound has members. The view of a correct leader needs
+///   three exchanges to open. Views that fail because the view time-out is shorter than an
+///   agreement cost at most twice the last one, since it doubles.
 /// * **Catching up**: a manifest, its chunks (eight at a time) and the following blocks, up to a
-///   window, four in each answer.
+///   window, assuming four in each answer.
 /// * **Working off**: the pending requests fill a number of blocks, each with four exchanges.
 ///   Faulty leaders may delay each of their turns by half, plus the block in progress.
 /// * **Clients**: clients retransmit within 30 seconds, twice for a request that expired.

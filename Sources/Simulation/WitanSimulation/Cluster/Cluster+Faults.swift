@@ -200,7 +200,7 @@ extension Cluster {
   mutating func configureHost(at index: Int) {
     machines[index].host.sources = sources(of: Int(fabric.names[index].rawValue))
     machines[index].host.checkingThreads = configuration.cores
-    machines[index].host.solverRunsAtOnce = configuration.cores
+    machines[index].host.solverConcurrency = configuration.cores
   }
 
   mutating func restart(_ index: Int) -> Observation.Unfitness? {

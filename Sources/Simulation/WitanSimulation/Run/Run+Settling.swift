@@ -13,8 +13,6 @@ extension Run {
   public struct Settlement: Sendable {
     /// Whether all connected correct members executed all pending requests.
     public let isSettled: Bool
-    /// The time that it took.
-    public let took: Micros
     /// The time that was allowed.
     public let bound: ProgressBound
     /// The reason why no progress could be demanded.
@@ -69,9 +67,7 @@ extension Run {
         at: cluster.now)
     }
     return Settlement(
-      isSettled: isSettled, took: cluster.now - began, bound: bound,
-      noProgressReason: noProgressReason,
-      diagnosis: diagnosis)
+      isSettled: isSettled, bound: bound, noProgressReason: noProgressReason, diagnosis: diagnosis)
   }
 
   private mutating func mend() {

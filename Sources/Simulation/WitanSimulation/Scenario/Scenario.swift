@@ -241,13 +241,6 @@ public struct Scenario: Hashable, Sendable {
     delivery == .automatic ? replicas <= Delivery.inboxLimit : delivery == .inbox
   }
 
-  /// Whether frames pass through the inbox, and blocks and checkpoints have a node's default
-  /// delays.
-  public var hasNodeSettings: Bool {
-    usesInbox && batchDelay == Micros(Parameters().batchDelay)
-      && certificationDelay == Micros(Parameters().certificationDelay)
-  }
-
   /// Makes all work free.
   public mutating func removeCosts() {
     costs = .free

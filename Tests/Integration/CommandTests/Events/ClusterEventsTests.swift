@@ -11,8 +11,6 @@ import WitanEvents
 /// `witan events` with a cluster whose first replica votes twice.
 struct ClusterEventsTests {
   private let folder: TemporaryFolder
-  /// The JSON output of the run.
-  private let account: JSON
 
   init() throws {
     folder = try TemporaryFolder()
@@ -20,7 +18,6 @@ struct ClusterEventsTests {
       line: "simulate --blocks 6 --adversary double-voter --judge simulated --json "
         + "--events \(folder.path("run.sqlite"))")
     #expect(session.code == .success, "\(session.errors)")
-    account = try JSON(parsing: session.output.dropLast())
   }
 
   private func ask(_ line: String) -> Session {

@@ -4,7 +4,7 @@ import WitanDraw
 import WitanFuzzTargets
 import WitanTestSupport
 
-// The code in the article YourOwnTarget.
+// The code in the guide to fuzzing.
 // <!-- target -->
 struct TillCase: DrawnCase {
   private enum Step { case put(UInt64), take(UInt64), restart }

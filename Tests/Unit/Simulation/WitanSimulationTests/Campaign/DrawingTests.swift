@@ -91,7 +91,12 @@ struct DrawingTests {
 
   @Test func `most scenarios have a node's settings`() {
     var draw = Draw(seed: 1)
-    #expect((0..<1_000).count { _ in Scenario(drawing: &draw).hasNodeSettings } >= 800)
+    let defaults = Parameters()
+    let count = (0..<1_000).map { _ in Scenario(drawing: &draw) }.count {
+      $0.usesInbox && $0.batchDelay == Micros(defaults.batchDelay)
+        && $0.certificationDelay == Micros(defaults.certificationDelay)
+    }
+    #expect(count >= 800)
   }
 
   /// Only the profiles `canary` and `forks` exceed the fault bound.
