@@ -213,10 +213,11 @@ extension Cluster {
         .reports, index, .lapsed("it replies from sessions that are newer than its state"))
     } else if meant.body.number == 0, meant.body.outcome != .refused(.notServing),
       !connections.isEmpty, machines[index].journalWatch != nil,
-      let replied = machines[index].repliedNumbers[meant.body.client],
+      let replied = machines[index].repliedNumbers[meant.body.client], replied.at < fabric.now,
       meant.statement.sequence.next < replied.sequence, meant.body.lastNumber < replied.number
     {
       // Only probes show this. Other refusals may be those of a block that is executed again.
+      // Refusals are signed in batches, so replies of the same instant may overtake them.
       fabric.emit(
         .reports, index, .lapsed("it answers a probe from a state older than its earlier replies"))
     }
@@ -224,7 +225,7 @@ extension Cluster {
       machines[index].repliedUpTo = max(machines[index].repliedUpTo, meant.statement.sequence)
       if meant.statement.sequence == machines[index].repliedUpTo {
         machines[index].repliedNumbers[meant.body.client] = (
-          meant.body.number, meant.statement.sequence
+          meant.body.number, meant.statement.sequence, fabric.now
         )
       }
     }

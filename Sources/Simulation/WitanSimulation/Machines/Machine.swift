@@ -63,7 +63,7 @@ package struct Machine: HostHarness, Sendable {
   /// The last block whose results it has sent with this journal.
   var repliedUpTo: SequenceNumber = 0
   /// The highest number of each client whose result it has sent, with its block.
-  var repliedNumbers: [PublicKey: (number: UInt64, sequence: SequenceNumber)] = [:]
+  var repliedNumbers: [PublicKey: (number: UInt64, sequence: SequenceNumber, at: Micros)] = [:]
   /// The executions in progress, by their tasks.
   var executions: [UInt32: ExecutionJob] = [:]
   /// The events that occurred while it was suspended.
