@@ -213,7 +213,12 @@ extension Replica {
         transfer.isAbandoned(by: lineage.members(of: present.epoch) ?? members, but: id),
         let other = transfer.nextOffer(
           among: StateTransfer.Peer.all(of: lineage.latestMembers ?? members), where: isUseful)
-      else { return .duplicate }
+      else {
+        guard let root = transfer.redirectProbe(of: peer, to: offer) else { return .duplicate }
+        let probe = StateQuery(pages: [root], knownEpoch: verifier.latestEpoch)
+        send(probe, about: offer.low, to: peer, into: &effects)
+        return nil
+      }
       next = other
     }
     guard let summary = next.target.stable?.summary else { return nil }
@@ -263,16 +268,19 @@ extension Replica {
       peers: peers, knownEpoch: verifier.latestEpoch, now: now, timeout: fetchTimeout)
     let probe = transfer.nextProbe(
       peers: peers, knownEpoch: verifier.latestEpoch, now: now, timeout: fetchTimeout)
-    let key = lineage.latestMembers.flatMap { keyring.key(of: id, among: $0) } ?? signer
-    for case (let body, let peer)? in questions + [probe] {
-      if isFollower {
-        send(.fetch(body), at: certificate.sequence, to: peer, into: &effects)
-      } else {
-        let query = seal(body, sequence: certificate.sequence, with: key)
-        effects.append(.send(.fetchState(query), to: peer))
-      }
+    for case (let query, let peer)? in questions + [probe] {
+      send(query, about: certificate.sequence, to: peer, into: &effects)
     }
     timers.set(.fetch, at: now + fetchTimeout)
+  }
+
+  private mutating func send(
+    _ query: StateQuery, about sequence: SequenceNumber, to peer: ReplicaID,
+    into effects: inout Effects
+  ) {
+    guard !isFollower else { return send(.fetch(query), at: sequence, to: peer, into: &effects) }
+    let key = lineage.latestMembers.flatMap { keyring.key(of: id, among: $0) } ?? signer
+    effects.append(.send(.fetchState(seal(query, sequence: sequence, with: key)), to: peer))
   }
 
   /// The time to wait for a chunk while they arrive quickly.

@@ -95,6 +95,10 @@ struct StateTransfer: Sendable {
   /// The peers that have answered a probe since the last chunk. Each can shorten the wait only
   /// once.
   private var probed: Set<ReplicaID> = []
+  /// The peers whose latest probe may be repeated for a later state.
+  private var mayRedirect: Set<ReplicaID> = []
+  /// The root that each peer was last asked for in such a repetition.
+  private var redirected: [ReplicaID: Digest] = [:]
 
   var isActive: Bool { target != nil }
   var certificate: CheckpointCertificate? { target?.stable }
@@ -156,6 +160,8 @@ struct StateTransfer: Sendable {
     missing = []
     requests = []
     arrived = 0
+    mayRedirect = []
+    redirected = [:]
   }
 
   /// The members have changed.
@@ -239,7 +245,19 @@ struct StateTransfer: Sendable {
     probedAt = now
     probes = probes &+ 1
     let peer = Self.peer(at: probes, among: candidates)
+    mayRedirect.insert(peer)
     return (StateQuery(pages: [root], knownEpoch: knownEpoch), peer)
+  }
+
+  /// Repeats a probe that its peer has answered with the offer of a later state. In a busy network,
+  /// no peer keeps the present one during a long wait, so no probe for its root would end the wait.
+  mutating func redirectProbe(of peer: ReplicaID, to offer: Position) -> Digest? {
+    // A transfer that is well under way needs its time-outs to add up, so that it is given up.
+    guard timeouts >= Self.stalled, arrived <= Self.breadth, let target, offer.low > target.low,
+      mayRedirect.remove(peer) != nil
+    else { return nil }
+    redirected[peer] = offer.stable?.summary.systemRoot
+    return redirected[peer]
   }
 
   private mutating func nextPeer(among candidates: [Peer]) -> ReplicaID {
@@ -269,7 +287,8 @@ struct StateTransfer: Sendable {
     guard let index = requests.firstIndex(where: { $0.digest == chunk.query && $0.peer == peer })
     else {
       guard timeouts >= Self.stalled,
-        chunk.pages.map(\.digest) == [certificate?.summary.systemRoot],
+        chunk.pages.count == 1,
+        [certificate?.summary.systemRoot, redirected[peer]].contains(chunk.pages[0].digest),
         probed.insert(peer).inserted
       else { return nil }
       unanswered[peer] = nil

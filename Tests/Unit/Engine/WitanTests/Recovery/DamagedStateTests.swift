@@ -156,6 +156,27 @@ struct DamagedStateTests {
     #expect(!cluster[3].lacksState)
   }
 
+  // Red if probes ask only for a root that the peers have discarded.
+  @Test("A repair continues soon after a long outage, although the others have moved on")
+  mutating func outageUnderLoad() throws {
+    cluster.damage(cluster.pages(of: 3), of: 3)
+    cluster.delivers = { $0.kind != .chunk }
+    try cluster.restart(3)
+    cluster.elapse(.seconds(110))
+    cluster.delivers = { $0.to != 3 && $0.from != 3 }
+    cluster.elapse(.seconds(15))
+    try cluster.store(9...64, at: [0, 1, 2])
+    // The replica takes one of these offers, and its first query goes unanswered.
+    cluster.delivers = { $0.kind != .chunk }
+    cluster.elapse(.seconds(5))
+    cluster.delivers = { $0.to != 3 && $0.from != 3 }
+    cluster.elapse(.seconds(15))
+    try cluster.store(65...128, at: [0, 1, 2])
+    cluster.delivers = { _ in true }
+    cluster.elapse(.seconds(5))
+    #expect(!cluster[3].lacksState)
+  }
+
   // Red if lost pages cost the journal.
   @Test("A replica that has lost all pages keeps its locks, and fetches the state")
   mutating func allPages() throws {
