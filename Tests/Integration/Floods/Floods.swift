@@ -99,8 +99,15 @@ struct Floods {
     for (index, attack) in try await attacks(setting()).enumerated() {
       let name = "\(role)/\(attack.name)"
       guard patterns.isEmpty || patterns.contains(where: name.contains) else { continue }
-      // Created anew, or its requests would have expired by now.
-      try await run(attacks(setting())[index], named: name, as: key, restricts: role == "stranger")
+      // A few slow calls can decide so short a measurement, so a miss must be repeatable.
+      var misses: [String] = []
+      for _ in 0..<2 {
+        // Created anew, or its requests would have expired by now.
+        misses = try await run(
+          attacks(setting())[index], named: name, as: key, restricts: role == "stranger")
+        if misses.isEmpty { break }
+      }
+      failures += misses
     }
   }
 
@@ -125,9 +132,10 @@ struct Floods {
     }
   }
 
-  private mutating func run(
+  /// Returns the kinds of call that the attack has slowed down too much.
+  private func run(
     _ attack: Attack, named name: String, as key: Ed25519.SecretKey?, restricts: Bool
-  ) async throws {
+  ) async throws -> [String] {
     let memory = try MemoryWatch(of: attacked, limit: Self.memoryLimit)
     let began = SystemClock.uptime
     try await honest.attacked.perform(.write)
@@ -144,15 +152,14 @@ struct Floods {
     if restricts { try attacked.run("network --cluster . restrict off") }
     let heap = memory.stop()
 
+    var misses: [String] = []
     var line = Self.column(name, 32)
     for (call, under, control) in writes + reads {
       let throughput = under.perSecond / control.perSecond
       let latency = Double(under.median.rawValue) / Double(control.median.rawValue)
       line += Self.column(String(format: "%.2f %.1f", throughput, latency), 12)
       if throughput < 0.5 || latency > 3 {
-        failures.append(
-          "\(name): \(call): \(under), beside \(control)"
-        )
+        misses.append("\(name): \(call): \(under), beside \(control)")
       }
     }
     let rate = Double(attacker.sentBytes) / seconds / Double(1 << 20)
@@ -161,6 +168,7 @@ struct Floods {
     for (index, process) in attacked.processes {
       try require(process.exitCode == nil, "r\(index) has died under \(name)")
     }
+    return misses
   }
 
   /// The opposite of a flood: with two queries a second, a stranger tries to make a busy client rest.

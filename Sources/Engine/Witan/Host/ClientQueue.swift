@@ -41,6 +41,8 @@ struct ClientQueue<Item: Sendable>: Sendable {
   var isEmpty: Bool { turns.isEmpty }
   var bytes: Int { machineShares.bytes }
 
+  func count(from machine: UInt64) -> Int { machineShares.count(of: machine) }
+
   /// Adds an entry that needs this much service. Returns the reason if it has no room.
   mutating func add(_ entry: Entry, service: Int) -> FairShares<UInt64>.Refusal? {
     let size = entry.size

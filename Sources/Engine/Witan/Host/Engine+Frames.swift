@@ -68,6 +68,9 @@ extension Engine {
     _ work: Micros, for message: Verified<Message>, to member: WorkAccount.Owner
   ) {
     switch message.value {
+    // A correct member asks few questions in vain, so it can pay for all the work that they cause.
+    case let value where effects.hasRefused && value.isQuestion:
+      accounts.charge(work * WorkAccounts.frameFactor, to: member, at: now.uptime)
     // Charged as a forwarded request.
     case .request: break
     // A follower has an allowance instead of rests, which would hold up the lane that it shares
@@ -130,6 +133,15 @@ extension Engine {
       accounts[member].lastVote = now.timeOfDay
     case .status(let status): accounts[member].clockOffset = status.body.time - now.timeOfDay
     default: break
+    }
+  }
+}
+
+extension Message {
+  fileprivate var isQuestion: Bool {
+    switch self {
+    case .fetchBlock, .fetchRequests, .fetchState, .fetchViewChanges: true
+    default: false
     }
   }
 }

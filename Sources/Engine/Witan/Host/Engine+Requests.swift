@@ -40,7 +40,8 @@ extension Engine {
     // A backup has admitted it, and would replace a leader that has no room for it.
     while isForwarded, let pending = mempool.makeRoom(for: request) { shed(pending) }
     do throws(Refusal) {
-      guard try mempool.add(request, from: sender, at: now.uptime) else {
+      let yields = !request.isDirective && sender.map { shouldYield($0) } == true
+      guard try mempool.add(request, from: sender, yields: yields, at: now.uptime) else {
         return report(.duplicate)
       }
       if let sender { accounts.charge(accepted: request, to: sender, at: now.uptime) }
@@ -49,6 +50,19 @@ extension Engine {
       if let sender { accounts.recordWaste(of: request.footprint, from: sender) }
       refuse(request, error, isForwarded)
     }
+  }
+
+  /// Whether a sender's next request should wait for that of a lighter one, for at most the batch
+  /// delay. A light client calls again just after its reply. A flood would have begun a new block
+  /// by then, and each call would take two agreements.
+  private mutating func shouldYield(_ sender: WorkAccount.Owner) -> Bool {
+    // Backups must not suspect a leader for this wait.
+    guard accounts.competesWithLighter(sender, at: now.uptime),
+      replica.parameters.batchDelay <= replica.parameters.minimumViewTimeout / 4
+    else { return false }
+    // A machine without further frames may be waiting for this one's reply.
+    guard case .machine(let machine) = sender else { return true }
+    return checks.inbox?.hasFrames(from: machine) == true
   }
 
   /// Refuses requests if too many wait for a solver. Call it when the application has seen all
@@ -129,6 +143,7 @@ extension Engine {
     var demand = replica.proposer.demand
     demand.hasRequests = mempool.hasAdmitted
     demand.ready = replica.isLeader ? mempool.ready : 0
+    demand.canWait = demand.ready > 0 && mempool.yielding == demand.ready
     if mempool.count == 0 { demand.isOverdue = false }
     if demand != replica.proposer.demand { feed(.demand(demand)) }
   }

@@ -129,6 +129,8 @@ public struct Inbox<Frame: Sendable>: Sendable {
   public var count: Int { peers.count + clients.count }
   public var isEmpty: Bool { count == 0 }
 
+  func hasFrames(from machine: UInt64) -> Bool { clients.count(from: machine) > 0 }
+
   /// The counts of a replica's frames, or of all clients' frames together: the number of clients
   /// isn't bounded.
   public func tally(of source: Source) -> Tally {

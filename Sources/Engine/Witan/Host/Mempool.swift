@@ -21,6 +21,8 @@ struct Mempool: Sendable {
     var validationTime: Micros?
     /// Whether a block of the current view contains it.
     var isProposed = false
+    /// Whether it should share its block with another sender's request.
+    var yields = false
     var forwardedAt: Micros?
     var proofs = ProofTally()
 
@@ -44,6 +46,8 @@ struct Mempool: Sendable {
   private(set) var admittedBytes: [WorkAccount.Owner: Int] = [:]
   /// The number of requests that could be proposed now.
   private(set) var ready = 0
+  /// The number of those that yield.
+  private(set) var yielding = 0
   /// An overdue request of the last round, too far back for the single ones that members forward to
   /// reach it. If it has been proposed since, the leader works through the same queue.
   private var marker: Digest?
@@ -59,7 +63,7 @@ struct Mempool: Sendable {
   /// Whether any of the counters that requests raise isn't zero.
   var isCharged: Bool {
     shares.count != 0 || shares.bytes != 0 || senderShares.count != 0 || validating != (0, 0)
-      || ready != 0 || !admittedBytes.isEmpty
+      || ready != 0 || yielding != 0 || !admittedBytes.isEmpty
   }
   var bytes: Int { shares.bytes }
   var hasAdmitted: Bool { count > validating.count }
@@ -82,11 +86,11 @@ struct Mempool: Sendable {
 
   /// Adds a request, which the application then has to admit. Returns false if it is already here.
   mutating func add(
-    _ request: Request, from sender: WorkAccount.Owner? = nil, at now: Micros
+    _ request: Request, from sender: WorkAccount.Owner? = nil, yields: Bool = false, at now: Micros
   ) throws(Refusal) -> Bool {
     guard indexes[request.digest] == nil else { return false }
     let size = request.footprint
-    let entry = Entry(request: request, sender: sender, since: now)
+    let entry = Entry(request: request, sender: sender, since: now, yields: yields)
     guard shares.refusal(of: size, for: request.client) == nil,
       entry.shareOwner.flatMap({ senderShares.refusal(of: size, for: $0) }) == nil
     else { throw .busy }
@@ -132,7 +136,7 @@ struct Mempool: Sendable {
     entries[index]?.validationTime = now - entry.since
     entries[index]?.since = now
     validating = (validating.count - 1, validating.bytes - entry.request.footprint)
-    if !entry.isProposed { ready += 1 }
+    if !entry.isProposed { changeReady(by: 1, for: entry) }
     if let sender = entry.shareOwner {
       admittedBytes[sender, default: 0] += entry.request.footprint
     }
@@ -155,11 +159,16 @@ struct Mempool: Sendable {
       let left = admittedBytes[sender, default: 0] - size
       admittedBytes[sender] = left > 0 ? left : nil
     }
-    if entry.isReady { ready -= 1 }
+    if entry.isReady { changeReady(by: -1, for: entry) }
     entries[index] = nil
     while entries.count > head, case .some(nil) = entries.last { entries.removeLast() }
     if index == head || entries.count > 2 * count + 1_024 { compact() }
     return true
+  }
+
+  private mutating func changeReady(by step: Int, for entry: Entry) {
+    ready += step
+    if entry.yields { yielding += step }
   }
 
   /// Runs rarely enough to take constant time per request.
@@ -227,7 +236,7 @@ struct Mempool: Sendable {
         continue
       }
       if entry.isReady {
-        ready -= 1
+        changeReady(by: -1, for: entry)
         taken.append(entry.request)
       }
       entries[index]?.isProposed = true
@@ -245,7 +254,7 @@ struct Mempool: Sendable {
       }
       entries[index]?.isProposed = false
       guard entry.validationTime != nil else { continue }
-      ready += 1
+      changeReady(by: 1, for: entry)
       clients.insert(entry.request.client)
     }
     guard !clients.isEmpty else { return [] }

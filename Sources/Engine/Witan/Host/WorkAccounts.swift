@@ -110,6 +110,8 @@ struct WorkAccounts: Sendable {
   private var displaced: (owner: WorkAccount.Owner, until: Micros)?
   /// The machine whose rest was extended last.
   private var lastDelayed: WorkAccount.Owner?
+  /// The latest time at which a sender's calls have earned it a rest.
+  private var lastRest: Micros?
   /// The end of the first rest that keeps work waiting.
   var alarm: Micros?
   var times = BlockTimes()
@@ -250,10 +252,12 @@ struct WorkAccounts: Sendable {
     if case .replica = owner {
       self[owner].forwardsFrom = Self.rest(
         of: owner, from: self[owner].forwardsFrom, for: work, at: now)
+      if self[owner].forwardsFrom > now { lastRest = now }
     } else if now + Self.activity < (lightest?.until ?? 0) + Self.contention {
       lastDelayed = owner
       self[owner].restsUntil = Self.rest(
         of: owner, from: self[owner].restsUntil, for: work, at: now)
+      if self[owner].restsUntil > now { lastRest = now }
     }
   }
 
@@ -324,6 +328,12 @@ struct WorkAccounts: Sendable {
   }
 
   // MARK: Proposals
+
+  /// Whether senders compete for this node, and a lighter one is among them.
+  func competesWithLighter(_ owner: WorkAccount.Owner, at now: Micros) -> Bool {
+    guard let lastRest, now < lastRest + Self.activity else { return false }
+    return hasLighter(than: owner, at: now)
+  }
 
   mutating func recordMiss(of owner: WorkAccount.Owner, at now: Micros) {
     self[owner].isIncludedUntil = now + Self.activity

@@ -50,6 +50,8 @@ struct Demand: Equatable, Sendable {
   var hasRequests = false
   /// The number of requests that could be proposed now.
   var ready = 0
+  /// Whether all of those come from heavy senders, and should wait for a request of a light one.
+  var canWait = false
   /// Whether the leader hasn't proposed a request that was forwarded to it.
   var isOverdue = false
   /// Whether a block is due although it may be empty: see `EmptyBlocks`.

@@ -76,7 +76,8 @@ extension Replica {
       return
     }
     let gathers =
-      parameters.batchDelay > .zero && proposer.demand.ready < count && index > firstUndecided
+      parameters.batchDelay > .zero && proposer.demand.ready < count
+      && (index > firstUndecided || proposer.demand.canWait)
     if gathers, proposer.isWaiting { return }
     if gathers, !proposer.hasWaited {
       proposer.hasWaited = true

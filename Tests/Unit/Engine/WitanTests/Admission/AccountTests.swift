@@ -223,6 +223,48 @@ struct AccountTests {
     #expect(cluster.nodes[0].host.accounts[.replica(3)]?.wastedBytes ?? 0 > 0)
   }
 
+  @Test func `a member rests sooner for useless questions than for useless votes`() throws {
+    var cluster = try ManualCluster(faulty: [3])
+    let vote = cluster.prepare(cluster.block(1, [cluster.request(1)]), by: 3)
+    let question = cluster.seal(.fetchRequests, MissingRequests(indices: [0]), at: 1, by: 3)
+    var control = cluster
+    #expect(!rests(after: Array(repeating: vote, count: 60), in: &control))
+    #expect(rests(after: Array(repeating: .fetchRequests(question), count: 60), in: &cluster))
+  }
+
+  enum Sending: CaseIterable { case flood, throughMember, singleCall, withoutCompetition }
+
+  @Test(arguments: Sending.allCases)
+  func `only a flood waits for a lighter sender's request, and for no more than the batch delay`(
+    sending: Sending
+  ) throws {
+    var cluster = try ManualCluster { $0.batchDelay = .milliseconds(20) }
+    let now = cluster.now
+    func receive(from sender: WorkAccount.Owner, client: UInt64) {
+      let request = cluster.request(1, by: client)
+      cluster.nodes[0].host.engine.receive(request, from: nil, paidBy: sender)
+      cluster.perform(at: 0)
+      cluster.run()
+    }
+    cluster.nodes[0].host.engine.accounts.recordActivity(of: light, at: now)
+    if sending != .withoutCompetition {
+      cluster.nodes[0].host.engine.accounts.charge(request: .milliseconds(100), to: heavy, at: now)
+    }
+    if sending == .flood {
+      cluster.handle(.clientJoined(7, machine: 1), at: 0)
+      cluster.handle(.frame(Call.request(cluster.request(1)).encoded, from: .client(7)), at: 0)
+    }
+    receive(from: sending == .flood || sending == .singleCall ? heavy : .replica(3), client: 1)
+    let waits = sending == .flood || sending == .throughMember
+    #expect(cluster[0].executed == (waits ? 0 : 1))
+
+    var alone = cluster
+    alone.elapse(.milliseconds(21))
+    #expect(alone[0].executed == 1)
+    receive(from: light, client: 2)
+    #expect(cluster[0].executed == (waits ? 1 : 2) && cluster.nodes[0].host.waitingRequests == 0)
+  }
+
   @Test func `a member's account has its last vote and its clock`() throws {
     var cluster = try ManualCluster(faulty: [3])
     let block = cluster.block(1, [cluster.request(1)])
