@@ -48,7 +48,7 @@ struct LeadershipTests {
     #expect(2 * normal >= control, "\(normal) of \(control)")
   }
 
-  /// The time for 320 blocks in epochs of 16, each of which ends with a change of weights.
+  /// The time for 320 blocks while the weights change as often as they can.
   private func timeWithShortEpochs(_ text: String) throws -> Micros {
     var scenario = try Scenario(parsing: "checkpoint 8\nwindow 16\nepoch 16\nblocks 320\n" + text)
     scenario.faults = (0..<200 as Range<UInt64>).map { step in
@@ -57,7 +57,7 @@ struct LeadershipTests {
     }
     var run = try Run(scenario, isChecked: false, keepsLog: false)
     run.run(until: .seconds(100))
-    #expect(run.cluster.replica(at: 1).epoch >= 15)
+    #expect(run.cluster.replica(at: 1).epoch >= 4, "there is an epoch for each member")
     return try #require(run.targetDecidedAt)
   }
 

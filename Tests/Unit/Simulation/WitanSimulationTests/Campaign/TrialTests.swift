@@ -160,8 +160,8 @@ struct TrialTests {
     #expect(!scenario.story.isEmpty, "it doesn't say what it is about")
     let trial = try Trial(of: scenario)
     #expect(trial.verdict == nil)
-    // Endless work is a fault, too.
-    #expect(trial.events < 300_000)
+    // Endless work is a fault, too. The usual work grows with the square of the members.
+    #expect(trial.events < max(300_000, 2_000 * UInt64(scenario.replicas * scenario.replicas)))
   }
 }
 

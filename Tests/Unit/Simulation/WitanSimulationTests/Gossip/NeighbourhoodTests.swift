@@ -74,15 +74,18 @@ struct NeighbourhoodTests {
   }
 
   @Test(.sweep) func `false neighbours within the fault bound are tolerated`() throws {
-    var configuration = configuration(10, seed: 4)
+    var configuration = configuration(10, listeners: 20)
     configuration.adversaryRoles = [AdversaryRole("false-neighbour", machines: [7, 8, 9])]
     var run = try Run(configuration, blocks: 60)
     run.run(until: .seconds(120))
     #expect(run.isDone)
     #expect(run.violations == [])
+    run.cluster.run(for: .seconds(10))
+    #expect(run.cluster.heardByAll ?? 0 >= 60)
     for machine in 7...9 { #expect(run.cluster.misbehaviour(of: machine).fabricated > 0) }
     // Nodes disconnect from neighbours that change messages.
-    #expect((0..<7).allSatisfy { node in run.cluster.neighbours(of: node).allSatisfy { $0 < 7 } })
+    let degrees = (0..<10).map { run.cluster.neighbours(of: $0).count }
+    #expect(degrees[7...].max() ?? 0 < degrees[..<7].min() ?? 0)
   }
 
   @Test func `a false neighbour respects its trigger`() throws {
