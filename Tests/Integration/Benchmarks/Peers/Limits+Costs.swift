@@ -45,8 +45,10 @@ extension Limits {
       return [name] + rates.map(\.asCount) + [(rates[0] / rates[1]).asRatio]
     }
     section.add(
-      "Writes a second to a million keys, with the default `run-threshold` and with one that is never reached:"
-    )
+      """
+      A checkpoint with many writes stores them as a *run*, a small tree that is merged into the state's main tree later.
+      Writes a second to a million keys, with the default `run-threshold` and with one that is never reached:
+      """)
     section.add(table: rows, "load", "with runs", "with one tree", "ratio")
     return section
   }

@@ -83,6 +83,15 @@ struct PropertyTests {
     #expect(count.withLock { $0 } == 7)
   }
 
+  @Test(.allowing(.discards)) func `a trait allows most cases to be discarded`() {
+    let count = Mutex(0)
+    property { draw in
+      _ = draw.next()
+      count.withLock { $0 += 1 }
+      try assume(count.withLock { $0 } == 1)
+    }
+  }
+
   @Test func `cases depend only on the seed`() {
     func drawn(_ seed: UInt64) -> Set<UInt64> {
       let seen = Mutex<Set<UInt64>>([])
