@@ -278,7 +278,7 @@ extension Replica {
     _ query: StateQuery, about sequence: SequenceNumber, to peer: ReplicaID,
     into effects: inout Effects
   ) {
-    guard !isFollower else { return send(.fetch(query), at: sequence, to: peer, into: &effects) }
+    guard !isFollower else { return ask(peer, to: .fetch(query), at: sequence, into: &effects) }
     let key = lineage.latestMembers.flatMap { keyring.key(of: id, among: $0) } ?? signer
     effects.append(.send(.fetchState(seal(query, sequence: sequence, with: key)), to: peer))
   }

@@ -58,10 +58,23 @@ extension Replica {
 
   mutating func send(
     _ content: Feed.Content, at sequence: SequenceNumber = 0, to peer: ReplicaID,
+    signingWith key: Signer? = nil, into effects: inout Effects
+  ) {
+    let key = key ?? signer
+    let sealed = Sealed(
+      .feed, Feed(content, by: key.publicKey), epoch: position.epoch, view: 0, sequence: sequence,
+      by: id, with: key, chain: chain)
+    effects.append(.send(.feed(sealed), to: peer))
+  }
+
+  /// A follower with several keys can't know which of them is admitted now, so it asks with each.
+  mutating func ask(
+    _ source: ReplicaID, to question: Feed.Content, at sequence: SequenceNumber = 0,
     into effects: inout Effects
   ) {
-    let sealed = seal(.feed, Feed(content, by: signer.publicKey), view: 0, sequence: sequence)
-    effects.append(.send(.feed(sealed), to: peer))
+    for key in keyring.all {
+      send(question, at: sequence, to: source, signingWith: key, into: &effects)
+    }
   }
 
   mutating func receive(_ feed: Sealed<Feed>, into effects: inout Effects) -> Rejection? {
@@ -116,7 +129,7 @@ extension Replica {
       following.turn += 1
     }
     if following.source != previous {
-      send(.subscribe(Feed.Subscription(received: 0, limit: 0)), to: previous, into: &effects)
+      ask(previous, to: .subscribe(Feed.Subscription(received: 0, limit: 0)), into: &effects)
     }
     subscribe(isStalled: isStalled, into: &effects)
     // The members may have given this replica a seat that its sources don't know of. They then
@@ -136,7 +149,7 @@ extension Replica {
         && (needsTransfer || execution.executed >= subscription.limit)
     following.subscription = subscription
     following.unconfirmedBytes = 0
-    send(.subscribe(subscription), to: following.source, into: &effects)
+    ask(following.source, to: .subscribe(subscription), into: &effects)
   }
 
   /// Uses the certificates whose time has come, and tells the source before it runs out of room.

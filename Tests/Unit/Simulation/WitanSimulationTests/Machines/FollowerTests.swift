@@ -42,6 +42,19 @@ struct FollowerTests {
     }
   }
 
+  @Test func `a follower with two keys is fed, whichever of them is admitted`() throws {
+    var cluster = try Cluster(scenario("").configuration)
+    cluster.replaceKey(of: 4)
+    for signer in cluster.machines[4].laterSigners + [cluster.machines[4].signer] {
+      for change in [NetworkChange.remove(4), .addFollower(4, key: signer.publicKey)] {
+        cluster.approve(change)
+        cluster.run(for: .seconds(10))
+      }
+      try #require(cluster.governance.followers.first?.key == signer.publicKey)
+      #expect(cluster.replica(at: 4).executed == cluster.replica(at: 0).executed)
+    }
+  }
+
   @Test func `no follower or source can fill an inbox`() throws {
     var cluster = try Cluster(scenario("").configuration)
     cluster.run(for: .seconds(5))
