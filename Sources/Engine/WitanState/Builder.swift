@@ -102,7 +102,7 @@ struct Builder {
   private mutating func merge(_ range: Range<Int>, of edits: EditList, intoLeaf node: Node) throws {
     if let leaf = Page(node.page, overwriting: range, of: edits) {
       try output?(leaf)
-      // It isn't in the store yet, and may have to be joined with a neighbour.
+      // It stays in memory, since it may have to be joined with a neighbour.
       let resident = Resident(leaf, children: node.resident?.children ?? [])
       return try add(
         subtree: item(linkTo: leaf, key: leaf.firstKey.withUnsafeBytes { keep($0) }, resident))

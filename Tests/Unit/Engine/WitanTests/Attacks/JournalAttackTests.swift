@@ -96,6 +96,7 @@ struct JournalAttackTests {
   func earlyCertificates(kind: StatementKind) throws {
     var cluster = try ManualCluster()
     try cluster.execute(1...3)
+    cluster.flushJournals()
     cluster.delivers = { $0.to != 3 || kind != .prepare || $0.kind != .prepare }
     cluster.nodes[3].worksSlowly = true
     try cluster.execute(4)
@@ -139,8 +140,9 @@ struct JournalAttackTests {
     }
     #expect(kind == .prepare ? host.replica.window.isDecided(4) : host.replica.stableSequence == 4)
     #expect(certificates() == 0)
+    if kind == .prepare { #expect(host.replica.executed == 3, "the lock isn't durable yet") }
     host.handle(.written(journalSize: 0), at: cluster.moment)
-    #expect(certificates() >= 3)
+    #expect(certificates() >= 3 && host.replica.executed == 4)
   }
 
   @Test("Messages and records that wait for a disk that hangs are bounded")

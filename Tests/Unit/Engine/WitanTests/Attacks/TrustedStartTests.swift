@@ -78,6 +78,19 @@ struct TrustedStartTests {
     #expect(throws: CertificateFault.self) { try cluster.restart(3, from: damaged) }
   }
 
+  @Test("After a start from the end of an epoch, a newcomer gets the state from former members")
+  func stateOfFormerMembers() throws {
+    var cluster = try ManualCluster(observers: 4) { $0.epochLength = 4 }
+    for index in 4..<8 { cluster.crash(index) }
+    try cluster.reconfigure(to: (4..<8).map { cluster.member($0) }, at: [0, 1, 2, 3])
+    let trusted = try TrustedCheckpoint(
+      #require(cluster[0].stable), members: cluster[0].members,
+      formerMembers: cluster.genesis.members)
+    try cluster.restart(4, from: trusted)
+    cluster.elapse(.seconds(20))
+    #expect(cluster[4].executed == 4)
+  }
+
   // Red if the journal doesn't contain the checkpoint: r3 would hide its lock, and be convicted.
   @Test("A replica that restarts without its trusted checkpoint still shows its locks")
   func restartWithout() throws {

@@ -129,12 +129,12 @@ struct DurabilityFaults {
     try cluster.submit(cluster.request(10))
     cluster.suspectLeader(at: 3)
     let change = try #require(cluster.lastViewChange(by: 3))
+    try #require(change.body.locks.count >= 9)
     #expect(
       change.body.locks.map(\.header.height)
         == (1...change.body.locks.count).map {
           SequenceNumber(UInt64($0))
         })
-    #expect(change.body.locks.count >= 9)
   }
 
   // Red if a decision too far ahead of execution isn't restored.

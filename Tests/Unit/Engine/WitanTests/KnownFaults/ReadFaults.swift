@@ -54,6 +54,7 @@ struct ReadFaults {
     // After slow saves, a journal has an old state, and only the records near its stable checkpoint.
     let recent = cluster.nodes[3].records.filter { $0.sequence ?? 0 > stable.sequence }
     cluster.nodes[3].records = saved + [.stable(stable)] + recent
+    #expect(cluster.nodes[3].recovery.lastDecided == 25)
     cluster.nodes[3].undeletePages()
     cluster.withhold(.execute, at: [3])
     try cluster.restart(3)

@@ -29,4 +29,24 @@ struct ExecutionJobTests {
     cluster.elapse(.seconds(5))
     #expect(cluster[3].stableSequence == 4 && !cluster.hasDiverged(3))
   }
+
+  @Test(arguments: [false, true])
+  func `a block has no result if its state is found to be wrong meanwhile`(isWrong: Bool) throws {
+    var cluster = try ManualCluster(faulty: [0, 1, 2])
+    let blocks = cluster.blocks(1...5)
+    for block in blocks.dropLast() { cluster.send(cluster.decide(block), to: 3) }
+    cluster.withhold(.execute)
+    cluster.send(cluster.decide(blocks[4]), to: 3)
+    guard case .execute(let execution)? = cluster.withheld.popLast()?.question,
+      let job = cluster.nodes[3].host.begin(execution)
+    else { throw CancellationError() }
+
+    for index in 0...2 where isWrong {
+      let vote = cluster.vote(.checkpoint, for: blocks[0].digest, at: 4, by: index)
+      cluster.send(.checkpoint(vote), to: 3)
+    }
+    try #require(cluster.hasDiverged(3) == isWrong)
+    let response = cluster.nodes[3].host.finish(job.run())
+    #expect((response == nil) == isWrong)
+  }
 }
