@@ -133,9 +133,13 @@ struct MonitoringTests {
         if validator.accuracy.permille < 950 { inaccurate.append(validator.id) }
         let earnings = monitor.earnings[validator.id] ?? .init()
         #expect(earnings.earned == validator.earned.units, "\(validator.id)")
+        let rewards = monitor.rewards.filter { $0.replica == validator.id }
+        #expect(rewards.map(\.units).reduce(0, +) == validator.earned.units, "\(validator.id)")
         #expect(earnings.slashed == validator.slashed.units, "\(validator.id)")
       }
-      #expect(monitor.inaccurate == inaccurate.sorted() && !monitor.rewards.isEmpty)
+      #expect(monitor.inaccurate == inaccurate.sorted())
+      // The clients settle claims at random, so a short run may have no settlement.
+      draw.cover(atLeast: 0.7, "rewards were paid", when: !monitor.rewards.isEmpty)
       #expect(inaccurate.allSatisfy { id in monitor.alerts.contains { $0.replica == id } })
     }
   }
