@@ -41,7 +41,7 @@ folder("Sources/Support/C") {
   system("CWitanZ3", pkgConfig: "z3", brew: "z3")
   module("CWitanLMDB", uses: "CWitanLMDBLibrary")
   module("CWitanProofWorker")
-  module("CWitanSystem")
+  module("CWitanSystem").definingIfSet("WITAN_POSIX")
 }
 
 folder("Sources/Support") {
@@ -199,6 +199,13 @@ extension Target {
     isTest
       ? .testTarget(name: name, dependencies: dependencies, path: path, packageAccess: false)
       : .target(name: name, dependencies: dependencies, packageAccess: false)
+  }
+
+  /// Defines a C macro if the environment has that variable. With `-Xcc`, all other targets would be
+  /// built again, too.
+  func definingIfSet(_ name: String) -> Target {
+    if Context.environment[name] != nil { cSettings = [.define(name)] }
+    return self
   }
 
   func excluding(_ paths: String...) -> Target {
