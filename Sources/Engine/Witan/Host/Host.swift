@@ -142,6 +142,14 @@ public struct Host: Sendable {
   public func waitingRequests(of client: PublicKey) -> Int { engine.mempool.count(of: client) }
   package func oldestWaitingRequests(_ count: Int) -> [Request] { engine.mempool.oldest(count) }
 
+  /// The replica that has forwarded a waiting request, while the request may still be declined.
+  package func forwarder(ofUnadmitted request: Request) -> ReplicaID? {
+    guard !engine.mempool.isAdmitted(request.digest),
+      case .replica(let sender)? = engine.mempool.sender(of: request.digest)?.owner
+    else { return nil }
+    return sender
+  }
+
   /// The application's state at a checkpoint, while the host keeps it. Its reads may throw once
   /// later checkpoints have replaced it.
   public func state(at sequence: SequenceNumber) -> StateMap? {

@@ -80,6 +80,10 @@ struct Mempool: Sendable {
     return entry.sender.map { ($0, entry.forwardedAt != nil) }
   }
 
+  func isAdmitted(_ digest: Digest) -> Bool {
+    indexes[digest].flatMap { entries[$0]?.validationTime } != nil
+  }
+
   func isProposed(_ digest: Digest) -> Bool {
     indexes[digest].flatMap { entries[$0]?.isProposed } ?? false
   }

@@ -91,16 +91,20 @@ extension Run {
   /// client waits, and at most f of the members hold a correct client's request. So few members
   /// can't change the view; the client must send the request to the others as well.
   ///
-  /// Requests of faulty replicas don't count, since they may never end.
+  /// Requests of faulty replicas don't count, since they may never end. Neither do those that they
+  /// forward, until they are admitted: a request that was declined can be forwarded again and again.
   private func isAtRest(_ connections: Connections, _ goal: SequenceNumber) -> Bool {
     let hostile = cluster.hostileKeys
+    let faulty = cluster.corrupted.map(cluster.name(of:))
     var waiting: VotingPower = 0
     for node in connections.core {
       guard oracle.agreement.executed(by: node) >= goal else { return false }
-      let honest = hostile.reduce(cluster.machines[node].host.waitingRequests) {
-        $0 - cluster.machines[node].host.waitingRequests(of: $1)
+      let host = cluster.machines[node].host
+      let holdsRequest = host.oldestWaitingRequests(.max).contains { request in
+        !hostile.contains(request.client)
+          && host.forwarder(ofUnadmitted: request).map(faulty.contains) != true
       }
-      if honest > 0, let seat = connections.members.seat(of: cluster.machines[node].id) {
+      if holdsRequest, let seat = connections.members.seat(of: cluster.machines[node].id) {
         waiting += connections.members[seat].power
       }
     }
