@@ -8,6 +8,10 @@ package final class TLSContext: @unchecked Sendable {
   let pointer: OpaquePointer
   let chain: Digest
 
+  /// `SSL_OP_NO_TX_CERTIFICATE_COMPRESSION` and `SSL_OP_NO_RX_CERTIFICATE_COMPRESSION` of OpenSSL
+  /// 3.2. They are numbers here, because a program built with older headers may run with that library.
+  private static let noCertificateCompression: UInt64 = 1 << 32 | 1 << 33
+
   /// Clients need no secret key. A member proves its identity with the key that signs its votes:
   /// what TLS signs starts with 64 spaces, and so can't pass for a vote.
   package init(chain: Digest, secret: Ed25519.SecretKey?) throws(Diagnostic) {
@@ -23,6 +27,8 @@ package final class TLSContext: @unchecked Sendable {
     guard SSL_CTX_ctrl(pointer, SSL_CTRL_SET_GROUPS, groups.count, &groups) == 1 else {
       throw Self.failure("a key exchange")
     }
+    // `Channel.screen` can't see inside a compressed certificate, and refuses it.
+    SSL_CTX_set_options(pointer, Self.noCertificateCompression)
     // Idle connections take 34 KB less.
     SSL_CTX_ctrl(pointer, SSL_CTRL_MODE, Int(SSL_MODE_RELEASE_BUFFERS), nil)
     SSL_CTX_set_num_tickets(pointer, 0)
