@@ -57,7 +57,8 @@ public enum SolverSelfTest {
     """,
   ]
 
-  /// Z3 4.8.12 proves these with its default settings.
+  /// Z3 4.8.12 proves the first two with its default settings. Z3 4.13.3 proves the third with the
+  /// Gröbner step of its older arithmetic, although x = 5000 and y = 7 satisfy it.
   private static let falsehoods = [
     """
     (declare-datatype E ((a) (b)))(declare-fun f (E E E) E)(assert (= (f a a b) (f b a b)))
@@ -67,6 +68,12 @@ public enum SolverSelfTest {
     (declare-const m Real)(declare-const v Real)(declare-const x Real)(declare-const y Real)
     (assert (and (< 0 m) (= 0 (+ 1 (* v v) (* x x (- 1)))) (= 0 (+ 1 (* v v) (* y y (- 1))))
       (= 0 (+ 1 (* m y) (* m x (- 1))))))
+    """,
+    """
+    (declare-const x Int)(declare-const y Int)(assert (and (>= y 0) (<= y 1000) (> x 0)))
+    (assert (= (* (- (* 2 x x) 50000000) \(String(repeating: " 9000000000000000000", count: 16)))
+      (+ (- (* 3 y) (* 2 x)) 9979)))
+    (assert (not (<= (+ y x) 1000)))
     """,
   ]
 }

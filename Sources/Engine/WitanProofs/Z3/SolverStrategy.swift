@@ -64,13 +64,17 @@ public enum SolverStrategy: Hashable, Sendable {
     return Z3_mk_solver_from_tactic(context.raw, whole)
   }
 
-  /// Options that are on by default and unsound in Z3 4.8.12.
+  /// Options that are on by default, and with which some version of Z3 proves false claims.
   var pitfalls: [String] {
-    switch self {
-    // Treats a function as injective although that is asserted only for some arguments.
-    case .general: ["refine_inj_axioms"]
-    case .patterns: ["refine_inj_axioms", "mbqi"]
-    // Replaces a word everywhere by a value that it has in one case only.
+    // Z3 4.8.12 treats a function as injective although that is asserted only for some arguments.
+    var general = ["refine_inj_axioms"]
+    // Z3 4.13.3 derives wrong equations from polynomials with coefficients of over 1,000 bits.
+    // Z3 4.8.12 doesn't, and proves more claims about products with this step.
+    if SolverSelfTest.version != "4.8.12" { general.append("arith.nl.grobner") }
+    return switch self {
+    case .general: general
+    case .patterns: general + ["mbqi"]
+    // Z3 4.8.12 replaces a word everywhere by a value that it has in one case only.
     case .bits: ["context_solve"]
     }
   }

@@ -1,0 +1,8 @@
+(set-info :witan-title "The product of two probabilities is at most one")
+(set-info :witan-asserts unsat)
+(set-info :notes "proved")
+(set-logic QF_NRA)
+(declare-const a Real)
+(declare-const b Real)
+(assert (and (<= 0.0 a 1.0) (<= 0.0 b 1.0)))
+(assert (> (* a b) 1.0))
