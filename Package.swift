@@ -27,7 +27,7 @@ let package = Package(
 )
 
 // Each folder of Sources is a layer, which imports only from itself and the layers before it. A target
-// can also import the dependencies of its dependencies. All names contain "Witan", because they must be
+// also gets the dependencies of its dependencies. All names contain "Witan", because they must be
 // unique among all packages of a user. The trait optimises the `optimisable` targets, and those
 // `onPublicAPI` can use only what a user can.
 
@@ -56,7 +56,7 @@ folder("Sources/Engine") {
   module("WitanStore", uses: "Witan").onPublicAPI.optimisable
   module("WitanSpecification")
   module("WitanProofs", uses: "Witan", "WitanSpecification", "CWitanZ3")
-  module("WitanGossip", uses: "Witan", "WitanDraw").optimisable
+  module("WitanGossip", uses: "Witan", "WitanDraw")
 }
 
 folder("Sources/Runtime") {
@@ -71,12 +71,13 @@ folder("Sources/Runtime") {
 }
 
 folder("Sources/Simulation") {
-  module("WitanSimulation", uses: "WitanEvents", "WitanGossip", "WitanSpecification", "WitanStore")
+  module("WitanSimulation", uses: "WitanEvents", "WitanDraw", "WitanSpecification", "WitanStore")
     .optimisable
+  module("WitanCampaigns", uses: "WitanSimulation")
   module("WitanEventFiles", uses: "WitanEvents", "WitanSystem", "CWitanSQLite")
   module("WitanReport", uses: "WitanEvents", "WitanDraw", "WitanDashboard")
   module(
-    "WitanLaboratory", uses: "WitanSimulation", "WitanEventFiles", "WitanReport", "WitanProgram")
+    "WitanLaboratory", uses: "WitanCampaigns", "WitanEventFiles", "WitanReport", "WitanProgram")
 }
 
 folder("Sources/Applications/Store") {
@@ -88,7 +89,7 @@ folder("Sources/Applications/Ledger") {
   module("WitanLedgerEvents", uses: "WitanLedger", "WitanEvents").onPublicAPI
   module("WitanLedgerNode", uses: "WitanLedgerEvents", "WitanNodeProofs", "WitanService")
     .onPublicAPI
-  module("WitanLedgerSimulation", uses: "WitanLedgerEvents", "WitanSimulation")
+  module("WitanLedgerSimulation", uses: "WitanLedgerEvents", "WitanCampaigns")
   module("WitanLedgerCommands", uses: "WitanLedgerNode", "WitanLedgerSimulation", "WitanLaboratory")
 }
 
@@ -106,14 +107,14 @@ folder("Sources/Applications/Rollup") {
 
 folder("Sources/Command") {
   module("WitanCommand", uses: "WitanStoreCommands", "WitanLedgerCommands", "WitanRollupCommands")
-  Target.executableTarget(name: "WitanMain", dependencies: ["WitanCommand"])
+  program("WitanMain", uses: "WitanCommand")
 }
 
 folder("Tests/Kit") {
   module("CWitanInterception")
   module("WitanShrinking", uses: "WitanDraw")
   module("WitanPropertyKit", uses: "WitanShrinking")
-  module("WitanTesting", uses: "WitanPropertyKit", "WitanSimulation", "CWitanInterception")
+  module("WitanTesting", uses: "WitanPropertyKit", "WitanCampaigns", "CWitanInterception")
   module("WitanLedgerTesting", uses: "WitanTesting", "WitanLedgerSimulation")
   module(
     "WitanFuzzTargets", uses: "WitanShrinking", "WitanStore",
@@ -122,9 +123,9 @@ folder("Tests/Kit") {
   module("WitanTestSupport", uses: "WitanPropertyKit")
 }
 
-// Real processes, the command, long studies and benchmarks are in the package Tests/Integration.
-package.targets += [
-  test("Properties", named: "WitanPropertyTests", uses: "WitanLedgerTesting"),
+package.targets.append(test("Properties", named: "WitanPropertyTests", uses: "WitanLedgerTesting"))
+
+let examplesAndUnitTests = [
   test(
     "Examples/Guides", named: "WitanExampleTests", uses: "WitanTesting", "WitanService",
     "WitanNodeProofs",
@@ -152,7 +153,59 @@ package.targets += [
   test("Unit/WitanTidyTests"),
 ]
 
+/// Real processes, the command, long studies and benchmarks. They need Linux.
+@MainActor func addIntegrationTests() {
+  folder("Tests/Integration") {
+    module("Harness", uses: "WitanCommand")
+    program("Benchmarks", uses: "Harness").excluding("Peers/probe.c")
+    program("Floods", uses: "Harness")
+    program("Year", uses: "Harness")
+  }
+  folder("Tests/Examples/Registry/Sources") { program("Registry", uses: "WitanProgram") }
+  package.targets += ["CommandTests", "ProcessTests", "StudyTests"].map {
+    test("Integration/\($0)", uses: "Harness", "WitanLedgerTesting")
+  }
+  package.products += [
+    .executable(name: "witan-bench", targets: ["Benchmarks"]),
+    .executable(name: "registry", targets: ["Registry"]),
+  ]
+}
+
+// `swift test` compiles all tests, whatever its filter selects. WITAN_TESTS chooses which ones exist.
+switch Context.environment["WITAN_TESTS"] ?? "" {
+case "properties": break
+case "": package.targets += examplesAndUnitTests
+case "all":
+  package.targets += examplesAndUnitTests
+  addIntegrationTests()
+case let other: fatalError("WITAN_TESTS=\(other) is unknown; give properties or all, or unset it")
+}
+
+listIndirectDependencies()
+
 // MARK: - Helpers
+
+/// SwiftPM compiles a target again only if a dependency that it lists has changed. Its code would
+/// otherwise keep the old layout of a struct from an indirect dependency, and crash or compute wrong
+/// values. Products need the whole list for the same reason, because it becomes that of a user's target.
+@MainActor func listIndirectDependencies() {
+  var needs: [String: Set<String>] = [:]
+  for target in package.targets {
+    var names: Set<String> = []
+    for case .byNameItem(let name, _) in target.dependencies {
+      guard let indirect = needs[name] else { fatalError("declare \(name) before \(target.name)") }
+      names.formUnion(indirect + [name])
+    }
+    needs[target.name] = names
+    target.dependencies = names.sorted().map { .byName(name: $0) }
+  }
+  let systemLibraries = package.targets.filter { $0.type == .system }.map(\.name)
+  package.products = package.products.map { product in
+    guard let library = product as? Product.Library else { return product }
+    let names = Set(library.targets + library.targets.flatMap { needs[$0] ?? [] })
+    return .library(name: library.name, targets: names.subtracting(systemLibraries).sorted())
+  }
+}
 
 @resultBuilder enum Targets {
   static func buildBlock(_ targets: Target...) -> [Target] { targets }
@@ -166,6 +219,10 @@ package.targets += [
 
 func module(_ name: String, uses dependencies: Target.Dependency...) -> Target {
   .target(name: name, dependencies: dependencies)
+}
+
+func program(_ name: String, uses dependencies: Target.Dependency...) -> Target {
+  .executableTarget(name: name, dependencies: dependencies)
 }
 
 func test(_ path: String, named name: String? = nil, uses dependencies: Target.Dependency...)

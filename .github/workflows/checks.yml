@@ -6,7 +6,6 @@ on:
   pull_request:
   schedule:
     - cron: "17 1 * * *"
-    - cron: "17 3 * * 0"
   workflow_dispatch:
 
 permissions:
@@ -34,7 +33,7 @@ jobs:
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v4
-      - run: .ci/setup && .ci/test && .ci/test --integration
+      - run: .ci/setup && .ci/test && WITAN_TESTS=all .ci/test --skip '^Witan'
 
   macos:
     runs-on: macos-26
@@ -45,7 +44,7 @@ jobs:
 
   # One job, so that the checks share their builds.
   nightly:
-    if: github.event.schedule == '17 1 * * *' || github.event_name == 'workflow_dispatch'
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-latest
     container:
       image: swift:6.3-bookworm
@@ -68,22 +67,4 @@ jobs:
           path: |
             .build/nightly
             Fuzz/Findings
-          include-hidden-files: true
-
-  weekly:
-    if: github.event.schedule == '17 3 * * 0' || github.event_name == 'workflow_dispatch'
-    runs-on: ubuntu-latest
-    container:
-      image: swift:6.3-bookworm
-      # For a clean root.
-      options: --privileged
-    timeout-minutes: 360
-    steps:
-      - uses: actions/checkout@v4
-      - run: git config --global --add safe.directory "$PWD" && .ci/nightly --weekly
-      - if: failure()
-        uses: actions/upload-artifact@v4
-        with:
-          name: weekly
-          path: .build/nightly
           include-hidden-files: true

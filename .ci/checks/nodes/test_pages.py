@@ -181,9 +181,6 @@ class Pages(unittest.TestCase):
         witan("simulate", "--application", "store", "--crash", "0@1s..4s", "--events", place / "run.sqlite")
         page = self.dashboard(page="#/explore")
         page.get_by_label("Open a file of events").set_input_files(place / "run.sqlite")
-        self.tab("A replica's view")
-        page.get_by_role("slider", name="Time").fill("2000")
-        expect(self.tile("state")).to_have_text("down")
         page.get_by_role("link", name="Break this run").click()
         expect(page.get_by_role("textbox", name="Scenario")).to_have_value(re.compile("1s..4s crash 0"))
 

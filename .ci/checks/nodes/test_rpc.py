@@ -182,7 +182,7 @@ class Simulations(unittest.TestCase):
         wait_for(lambda: [run["state"] for run in server.call("lab_getRuns", token=server.token)] == ["done", "done"])
         check_description(self, server, {
             "lab_checkScenario": ["1s..2s crash 0"], "lab_startRun": ["scenario", {}, "blocks 1"], "lab_getRun": runs[:1],
-            "lab_cancelRun": runs[:1], "lab_deleteRun": [runs[1] + 1], "lab_getEvents": runs[:1], "lab_getView": [runs[0], 1, 100],
+            "lab_cancelRun": runs[:1], "lab_deleteRun": [runs[1] + 1], "lab_getEvents": runs[:1], "lab_getView": [runs[1], 1, 100],
             "lab_getSlashing": [runs[1], 0, {"streak": 2}], "lab_getSlashable": runs[1:]})
         for settings in [{"events": "/tmp/a.sqlite"}, {"scenario": "/etc/passwd"}, {"loss": "--events"}]:
             self.assertEqual(server.answer("lab_startRun", "simulate", settings, token=server.token)["error"]["code"], -32602)

@@ -58,7 +58,11 @@ struct PackageTemplate {
           name: "\(type)", dependencies: [.product(name: "WitanProgram", package: "Witan")]),
         .testTarget(
           name: "\(type)Tests",
-          dependencies: ["\(type)", .product(name: "WitanTesting", package: "Witan")]),
+          dependencies: [
+            "\(type)",
+            .product(name: "WitanProgram", package: "Witan"),
+            .product(name: "WitanTesting", package: "Witan"),
+          ]),
       ]
     )
     """

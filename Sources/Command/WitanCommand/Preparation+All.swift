@@ -26,8 +26,7 @@ extension Preparation {
     Preparation(
       for: "night-*.jsonl", "witan campaign --count 4 --shard 1/2 --out night-1.jsonl",
       "witan campaign --count 4 --shard 2/2 --out night-2.jsonl"),
-    Preparation(for: "replay run.sqlite", "witan simulate --crash 0@1s..4s --events run.sqlite"),
-    Preparation(for: "run.sqlite", unless: "--events replay", "witan rollup --events run.sqlite"),
+    Preparation(for: "run.sqlite", unless: "--events", "witan rollup --events run.sqlite"),
     Preparation(for: "absence.json", "cp Tests/Examples/Experiments/absence.json ."),
     Preparation(
       for: "part2", "for n in 1 2; do witan experiment absence.json --shard $n/2 --out part$n; done"

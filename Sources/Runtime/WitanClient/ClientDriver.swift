@@ -101,7 +101,7 @@ final class ClientDriver: @unchecked Sendable {
     let lane: UInt64 =
       switch call {
       case .query(let query): query.number % 64
-      case .request(let request): request.isChained ? 65 : 64
+      case .request: 64
       }
     for replica in replicas { link.send(frame, to: replica, for: key, lane: lane) }
   }

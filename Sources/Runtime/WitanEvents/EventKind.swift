@@ -39,20 +39,12 @@ public enum EventKind: UInt8, Sendable, CaseIterable {
   case equivocationSeen = 34
   case partitionChanged = 35
   case presenceDeclared = 36
-  case sequencerAvailable = 37
-  case proposalCommitted = 38
-  case leaderSelected = 39
-  case blockRevealed = 40
-  case roundFailed = 41
-  case nodeSynced = 42
-  case l1FeePaid = 43
-  case meshLink = 44
-  case sideTaken = 45
-  case bondPosted = 46
-  case bondReturned = 47
-  case raceOpened = 48
-  case validatorKey = 49
-  case blockHash = 50
+  case nodeSynced = 37
+  case l1FeePaid = 38
+  case meshLink = 39
+  case sideTaken = 40
+  case validatorKey = 41
+  case blockHash = 42
 
   case networkBegan = 64
   case machinePresent = 65
@@ -170,18 +162,10 @@ extension EventKind {
     Layout("EQUIVOCATION_SEEN", value: "relayed_by", extra: "hops"),
     Layout("PARTITION_CHANGED", value: "largest", extra: "parts"),
     Layout("PRESENCE_DECLARED", value: "epoch"),
-    Layout("SEQUENCER_AVAILABLE"),
-    Layout("PROPOSAL_COMMITTED", value: "score"),
-    Layout("LEADER_SELECTED", value: "score", extra: "proposals"),
-    Layout("BLOCK_REVEALED", extra: "rank"),
-    Layout("ROUND_FAILED", detail: "phase"),
     Layout("NODE_SYNCED", value: "duration_us", extra: "blocks"),
     Layout("L1_FEE_PAID", value: "trillionths"),
     Layout("MESH_LINK", value: "delay_us"),
     Layout("SIDE_TAKEN", value: "side"),
-    Layout("BOND_POSTED", value: "units"),
-    Layout("BOND_RETURNED", value: "units"),
-    Layout("PROOF_RACE_OPENED", value: "epoch"),
     Layout("VALIDATOR_KEY", value: "bytes", detail: "part"),
     Layout("L2_BLOCK_HASH", value: "bytes", detail: "part"),
   ]

@@ -1,19 +1,20 @@
 // swift-tools-version: 6.3
 import PackageDescription
 
+let witan: [Target.Dependency] = [
+  .product(name: "WitanProofs", package: "Witan"),
+  .product(name: "WitanProgram", package: "Witan"),
+]
+
 let package = Package(
   name: "Bank",
   platforms: [.macOS(.v15)],
   products: [.executable(name: "bank", targets: ["Bank"])],
   dependencies: [.package(name: "Witan", path: "../../..")],
   targets: [
-    .executableTarget(
-      name: "Bank",
-      dependencies: [
-        .product(name: "WitanProofs", package: "Witan"),
-        .product(name: "WitanProgram", package: "Witan"),
-      ]),
+    .executableTarget(name: "Bank", dependencies: witan),
     .testTarget(
-      name: "BankTests", dependencies: ["Bank", .product(name: "WitanTesting", package: "Witan")]),
+      name: "BankTests",
+      dependencies: witan + ["Bank", .product(name: "WitanTesting", package: "Witan")]),
   ]
 )

@@ -5,7 +5,7 @@ import WitanTesting
 /// The promises of Calls.md, with real nodes.
 @Suite(.serialized) struct ClientTests {
   @Test func `concurrent calls share requests, and each has its own result`() async throws {
-    try await withLocalNetwork(Bank(administrator: admin.key), timeout: .hours(1)) { network in
+    try await withLocalNetwork(Bank(administrator: admin.key)) { network in
       let client = try network.client(admin.secret)
       let key = admin.key
       #expect(try await client.read(Bank.administrator, provedAfter: 0) == key)
@@ -56,7 +56,7 @@ import WitanTesting
         ])
       // Another process may use the key in between.
       try await ApplicationClient<Bank>(
-        genesis: network.genesis, peers: network.peers, key: admin.secret, timeout: .hours(1)
+        genesis: network.genesis, peers: network.peers, key: admin.secret
       ).submit(.release(id: 3))
       try await client.submit(.release(id: 4))
       for block in [nil, 1] as [SequenceNumber?] {
@@ -68,7 +68,7 @@ import WitanTesting
   }
 
   @Test func `without a quorum, a call ends with its time or its task`() async throws {
-    try await withLocalNetwork(Bank(administrator: admin.key), timeout: .hours(1)) { network in
+    try await withLocalNetwork(Bank(administrator: admin.key)) { network in
       for index in 0..<4 { try await network.stop(index) }
       await #expect(throws: Diagnostic.self) { try await network.nodes[0].read { $0[Bank.supply] } }
       let key = admin.secret

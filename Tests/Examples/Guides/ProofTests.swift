@@ -6,7 +6,7 @@ import WitanTesting
 struct ProofTests {
   private func withRegistry(_ body: (ApplicationClient<Registry>) async throws -> Void) async throws
   {
-    try await withLocalNetwork(Registry(), nodes: 1, timeout: .hours(1)) {
+    try await withLocalNetwork(Registry(), nodes: 1) {
       try await body($0.client())
     }
   }

@@ -31,8 +31,7 @@ import WitanTesting
   @Test func guestbookSurvives() async throws { try await attack(Guestbook()) }
 
   @Test func `four nodes give a proof`() async throws {
-    // Other tests may occupy all threads for a long time.
-    try await withLocalNetwork(Guestbook(), timeout: .hours(1)) { network in
+    try await withLocalNetwork(Guestbook()) { network in
       let client = try network.client()
       try await client.submit("Hello")
       let proof = try await client.prove(Guestbook.lines[client.key])

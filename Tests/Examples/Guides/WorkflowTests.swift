@@ -1,4 +1,5 @@
 import Testing
+import WitanTestSupport
 import WitanTesting
 
 /// The registry with one mistake at the end of a workflow.
@@ -75,7 +76,7 @@ private struct Safe: ReplicatedApplication {
 @Suite(.serialized, .property { ($0.isSaving, $0.shrinkingTime) = (false, .seconds(300)) })
 private struct WorkflowTests {
   /// The attack ends with the first failure, so the number of cases is only a limit.
-  @Test(.cases(4_000), arguments: FlawedRegistry.Flaw.allCases)
+  @Test(.cases(4_000), arguments: FlawedRegistry.Flaw.allCases.prefix(isSweeping ? .max : 3))
   func `derived steps reach the end of a workflow`(flaw: FlawedRegistry.Flaw) async throws {
     let report = try await examineAttack(FlawedRegistry(flaw: flaw), FlawedRegistry.promises)
     let failed = try #require(report.failures.first, "\(report)")

@@ -45,8 +45,8 @@ enum EntryPoint {
     --page replaces the measured sections of the page "Performance and limits".
 
     Example:
-      cd Tests/Integration
-      swift build -c release && .build/release/witan-bench ledger peers
+      WITAN_TESTS=all swift build -c release
+      .build/release/witan-bench ledger peers
     """
 
   static func main() {

@@ -114,7 +114,7 @@ package final class ProcessCluster {
   package func client() throws -> ApplicationClient<KeyValueStore> {
     try ApplicationClient<KeyValueStore>(
       genesis: folder.genesis, peers: folder.addresses,
-      key: Ed25519.SecretKey.generate(), timeout: .hours(1))
+      key: Ed25519.SecretKey.generate())
   }
 
   /// A node's status, or nil if it doesn't answer.

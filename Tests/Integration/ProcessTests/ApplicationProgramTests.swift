@@ -1,9 +1,9 @@
 import Foundation
 import Harness
-import TestSupport
 import Testing
 import Witan
 import WitanSystem
+import WitanTestSupport
 
 /// The registry's first command, as a later reader of its receipts would declare it.
 private struct Claims: ReplicatedApplication {
@@ -16,7 +16,7 @@ private struct Claims: ReplicatedApplication {
 }
 
 /// The program that the example registry gets from `@main`.
-@Suite(.timeLimit(.minutes(10))) struct ApplicationProgramTests {
+@Suite(.patienceWithNodes) struct ApplicationProgramTests {
   private static let program =
     URL(filePath: ProcessCluster.witan).deletingLastPathComponent().path + "/registry"
   private static let digest = String(repeating: "07", count: 32)

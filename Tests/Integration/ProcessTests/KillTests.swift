@@ -1,9 +1,9 @@
 import Foundation
 import Harness
-import TestSupport
 import Testing
 import Witan
 import WitanDraw
+import WitanTestSupport
 
 @testable import WitanClient
 @testable import WitanCommand
@@ -12,7 +12,7 @@ import WitanDraw
 
 extension Processes {
   @Suite(
-    "Nodes in processes of their own", .timeLimit(.minutes(10)))
+    "Nodes in processes of their own", .patienceWithNodes)
   struct KillTests {
     // Red if a node votes or replies before its journal is synced.
     @Test(

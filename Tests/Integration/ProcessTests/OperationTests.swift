@@ -1,9 +1,9 @@
 import Foundation
 import Harness
-import TestSupport
 import Testing
 import Witan
 import WitanCrypto
+import WitanTestSupport
 import WitanText
 
 @testable import WitanClient
@@ -13,7 +13,7 @@ import WitanText
 @testable import WitanSystem
 
 extension Processes {
-  @Suite("Operating a network", .timeLimit(.minutes(20)))
+  @Suite("Operating a network", .patienceWithNodes)
   struct OperationTests {
     // Red if a stopped node's clients or neighbours wait for it.
     @Test("A suspended node delays the others for a moment, and continues later", .sweep)

@@ -6,7 +6,7 @@ import WitanText
 
 extension Processes {
   /// `.ci/nightly runbook` has the whole procedures, with separate users and networks.
-  @Suite("Parties that check for themselves", .timeLimit(.minutes(20)))
+  @Suite("Parties that check for themselves", .patienceWithNodes)
   struct OrganisationTests {
     @Test("A follower gets the state from another follower, and becomes a member")
     func followers() async throws {

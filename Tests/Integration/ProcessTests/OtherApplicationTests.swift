@@ -18,7 +18,7 @@ private struct Counter: ReplicatedApplication {
   }
 }
 
-@Suite(.timeLimit(.minutes(10))) struct OtherApplicationTests {
+@Suite(.patienceWithNodes) struct OtherApplicationTests {
   @Test func `only a network's own application runs, calls and recovers it`() async throws {
     let path = try TextFile.makeFolder(below: "/tmp")
     defer { TextFile.deleteFolder(path) }
@@ -32,7 +32,7 @@ private struct Counter: ReplicatedApplication {
       let node = try Node(Counter(), configuration(genesis, folder))
       async let _ = node.run()
       let client = try ApplicationClient<Counter>(
-        genesis: genesis, peers: [0: address], key: key, timeout: .hours(1))
+        genesis: genesis, peers: [0: address], key: key)
       return try await client.submit("visits").reply
     }
 

@@ -1,9 +1,9 @@
 import Foundation
 import Harness
-import TestSupport
 import Testing
 import Witan
 import WitanDraw
+import WitanTestSupport
 
 @testable import WitanCommand
 @testable import WitanNode

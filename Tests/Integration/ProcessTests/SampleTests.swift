@@ -1,8 +1,8 @@
 import Foundation
-import TestSupport
 import Testing
 import Witan
 import WitanStore
+import WitanTestSupport
 
 @testable import WitanCommand
 @testable import WitanNode

@@ -1,10 +1,10 @@
 import Foundation
 import Harness
-import TestSupport
 import Testing
 import Witan
 import WitanDraw
 import WitanStore
+import WitanTestSupport
 import WitanText
 
 @testable import WitanClient
@@ -14,7 +14,7 @@ import WitanText
 @testable import WitanSystem
 
 extension Processes {
-  @Suite("A state of many pages", .timeLimit(.minutes(20)))
+  @Suite("A state of many pages", .patienceWithNodes)
   struct StateTests {
     @Test("The command fills the store, lists its keys and deletes them")
     func commands() throws {

@@ -10,7 +10,7 @@ import WitanDraw
 extension Processes {
   @Test(
     "A subscriber that is killed while nodes restart sees each event exactly once",
-    .timeLimit(.minutes(10)))
+    .patienceWithNodes)
   static func subscriber() async throws {
     let cluster = try ProcessCluster(4)
     let (client, isOver) = (try cluster.client(), ConditionLock(false))

@@ -1,9 +1,9 @@
-import TestSupport
 import Testing
 import Witan
 import WitanDraw
 import WitanEvents
 import WitanRollup
+import WitanTestSupport
 import WitanText
 
 @testable import WitanRollupSimulation
@@ -130,10 +130,6 @@ struct RollupRunTests {
         $0.l1Missed = 0.2
       },
       try FinishedRun {
-        $0.selection = .fernet
-        $0.l1Reorganisation = 0.4
-      },
-      try FinishedRun {
         $0.slot = .seconds(5)
         $0.epochs = 2
       },
@@ -157,19 +153,11 @@ struct RollupRunTests {
       $0.equivocating = 8
       $0.partitions = [.init(from: .seconds(48), until: .seconds(72), share: 0.5)]
     }
-    let fernet = try FinishedRun {
-      $0.selection = .fernet
-      $0.epochs = 6
-      $0.proposing.honest = 0.6
-      $0.bonds = true
-      $0.provers = 2
-      $0.offlineProvers = 1
-    }
     let alone = try FinishedRun {
       $0.offlineSequencers = 11
       $0.epochs = 10
     }
-    let seen = Set((Array(done.log) + Array(fernet.log) + Array(alone.log)).map(\.kind))
+    let seen = Set((Array(done.log) + Array(alone.log)).map(\.kind))
     let missing = EventKind.allCases.filter { !$0.isOfReplicas && !seen.contains($0) }
     #expect(missing.isEmpty, "\(missing.map(\.name)) never happened")
   }
@@ -268,25 +256,6 @@ struct RollupRunTests {
     #expect(done.run.metrics.refusals[.effectsUnavailable] == done.run.metrics.submitted)
   }
 
-  @Test func `B7 and B12 an uncle takes over from a leader that fails`() throws {
-    let done = try FinishedRun {
-      $0.selection = .fernet
-      $0.proposing.honest = 0.5
-    }
-    let revealed = done.events(.blockRevealed)
-    let late = Set(revealed.filter { $0.count > 0 }.map(\.slot))
-    let pending = Set(done.events(.pendingBlock).map(\.slot))
-    #expect(!late.isDisjoint(with: pending))
-    let shown = Set(revealed.map(\.slot))
-    #expect(pending.isSubset(of: shown))
-    // The event of a failed round has its phase.
-    let failed = done.events(.roundFailed)
-    for slot in UInt32(0)..<16 where !pending.contains(slot) {
-      #expect(failed.contains { $0.slot == slot })
-    }
-    #expect(failed.contains { $0.detail == 2 })
-  }
-
   @Test func `without gossip messages are sent directly`() throws {
     let done = try FinishedRun { $0.p2p = false }
     #expect(done.events(.blockReceived).allSatisfy { $0.count == 1 })
@@ -328,12 +297,6 @@ struct RollupRunTests {
         "a partition from 5us to 5us is empty"
       ),
       ({ $0.slot = 0 }, "there is no time without slots"),
-      (
-        {
-          $0.bonds = true; $0.proving = false
-        },
-        "bonds need provers and proofs"
-      ),
     ]
     for (change, problem) in wrong {
       var scenario = RollupScenario()

@@ -1,9 +1,9 @@
-import TestSupport
 import Testing
 import Witan
 import WitanDraw
 import WitanEvents
 import WitanRollup
+import WitanTestSupport
 
 @testable import WitanRollupSimulation
 

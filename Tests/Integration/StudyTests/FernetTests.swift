@@ -30,6 +30,32 @@ private struct Economy {
 }
 
 struct FernetTests {
+  @Test func `B5 the best score leads, and the next ones stay as uncles`() throws {
+    var scenario = FernetScenario()
+    scenario.proposing = .always
+    scenario.uncles = 2
+    var run = try FernetRun(scenario)
+    while run.phase != .bond { _ = run.step() }
+    let ranked = run.round.available.sorted { $0.score > $1.score }.map(\.agent)
+    #expect(ranked.count == 10 && run.round.candidates == Array(ranked.prefix(3)))
+  }
+
+  @Test func `B6 a prover's bond is held until its proof, and then returned`() throws {
+    let round = try Economy { $0.market = 1 }.steps.prefix(7)
+    let prover = FernetLedger.Account.balance(try #require(round.last?.prover))
+    let posted = round[3].transfers.filter { $0.from == prover && $0.to == .bond }
+    let returned = round[6].transfers.filter { $0.from == .bond && $0.to == prover }
+    #expect((posted + returned).map(\.units) == [16_000_000, 16_000_000])
+  }
+
+  @Test func `B12 an uncle makes the block of a leader that fails`() throws {
+    let economy = try Economy { ($0.revealing, $0.uncles) = (.probability(0.5), 1) }
+    let rescue = "proposal bond reveal! bond reveal proof settlement"
+    let round = try #require(economy.steps.map(\.round).first { economy.phases(of: $0) == rescue })
+    let leaders = economy.steps.filter { $0.round == round && $0.phase == .reveal }.map(\.leader)
+    #expect(Set(leaders).count == 2)
+  }
+
   @Test func `B10 a round pays its leader, its prover, the relay and the uncles`() throws {
     let economy = try Economy { ($0.uncles, $0.market, $0.fee) = (2, 1, 0) }
     #expect(economy.phases(of: 1) == "proposal bond reveal proof settlement")
@@ -43,7 +69,7 @@ struct FernetTests {
     #expect(settlement.leader != settlement.prover)
   }
 
-  @Test func `B11 B12 the responsible agent is slashed, and an uncle or a race follows`() throws {
+  @Test func `B7 B8 B9 B11 a missed deadline is slashed, and an uncle or a race follows`() throws {
     let unbonded = try Economy { ($0.bonding, $0.uncles) = (.probability(0), 1) }
     #expect(unbonded.phases(of: 1) == "proposal bond! bond! race settlement")
     #expect(unbonded["noBondSlashes"] == 4 * unbonded["blocks"] && unbonded["races"] == 1)

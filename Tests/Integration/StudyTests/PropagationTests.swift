@@ -1,9 +1,8 @@
-import TestSupport
 import Testing
 import Witan
 import WitanDraw
+import WitanTestSupport
 
-@testable import WitanGossip
 @testable import WitanRollupSimulation
 @testable import WitanSimulation
 

@@ -15,10 +15,7 @@ struct SlotHistoryTests {
       $0.withheldEffects = 3
     },
     { $0.partitions = [.init(from: .seconds(48), until: .seconds(120), share: 0.5)] },
-    {
-      $0.selection = .fernet
-      $0.equivocating = 2
-    },
+    { $0.equivocating = 2 },
   ]
 
   @Test(arguments: networks.indices)

@@ -1,6 +1,5 @@
 import Witan
 import WitanDraw
-import WitanGossip
 import WitanLedger
 import WitanLedgerSimulation
 import WitanProofs
@@ -80,13 +79,13 @@ extension Generator where Value == Ruling {
   }
 }
 
-extension Generator where Value == SignedAddress<NodeIndex> {
+extension Generator where Value == PeerRecord {
   /// Signed addresses of machines in a simulated network.
   public static var peerRecords: Generator {
     Generator("peer record") { draw in
       SignedAddress(
         signedBy: try draw(Generator<Signer>.signers), network: .zero,
-        address: NodeIndex(draw.integer(in: 0...999) as Int), sequence: draw.next())
+        address: ReplicaID(draw.integer(in: UInt32(0)...999)), sequence: draw.next())
     }
   }
 }

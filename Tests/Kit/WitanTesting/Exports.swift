@@ -1,4 +1,5 @@
 @_exported import Witan
+@_exported import WitanCampaigns
 @_exported import WitanCrypto
 @_exported import WitanPropertyKit
 @_exported import WitanSimulation

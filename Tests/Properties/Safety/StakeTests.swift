@@ -26,8 +26,6 @@ struct StakeTests {
       scenario.adversaries = [
         AdversaryRole(role, machines: NodeSet(honest..<scenario.replicas), coalition: 0)
       ]
-      // False neighbours need gossip.
-      if role == "false-neighbour" { scenario.listeners = 2 }
       // An endless flood from several members would take too long.
       if role == "flooding-peer" {
         scenario.adversaries[0].trigger = Trigger(until: .milliseconds(300), chance: 0.25)

@@ -1,4 +1,5 @@
 import Witan
+import WitanCampaigns
 import WitanDraw
 import WitanLedgerSimulation
 import WitanLedgerTesting

@@ -12,7 +12,7 @@ struct Repository: Sendable {
   /// The repository that contains these tests.
   static let real: Repository = {
     let top = URL(inRepository: "")
-    let endings = ["swift", "md", "modulemap", "h", "patch"]
+    let endings = ["swift", "md", "modulemap", "h"]
     var paths = ["Package.swift", "README.md", "CHANGELOG.md"]
     for folder in ["Sources", "Tests", "Fuzz"] {
       let found = FileManager.default.enumerator(atPath: top.appending(path: folder).path)

@@ -48,40 +48,6 @@ struct RuleTests {
     #expect(findings(.noFatalErrors, text, at: "Tests/Unit/Engine/WitanTests/A.swift") == [])
   }
 
-  @Test func `mutants that don't apply or lack a description are found`() {
-    let code = SourceFile("Sources/Engine/Witan/A.swift", "func a() {\n  b()\n  c()\n}\n")
-    let good = """
-      S F6: a is done without b
-
-      --- a/Sources/Engine/Witan/A.swift
-      +++ b/Sources/Engine/Witan/A.swift
-      @@ -1,3 +1,2 @@
-       func a() {
-      -  b()
-         c()
-
-      """
-    func problems(_ patch: String) -> [String] {
-      Rule.mutants.check(Repository(code, SourceFile("Tests/Mutants/no-b.patch", patch)))
-        .map(\.problem)
-    }
-    #expect(problems(good) == [])
-    #expect(
-      problems(good.replacing("-  b()", with: "-  d()")) == [
-        "hunk 1 matches 0 places of Sources/Engine/Witan/A.swift, not one"
-      ])
-    #expect(
-      problems(good.replacing("S F6: a", with: "a")) == [
-        "the first line should contain class and fault, such as S F1: what goes wrong"
-      ])
-    #expect(problems(good.replacing("A.swift", with: "B.swift")).count == 1)
-    #expect(
-      problems(good.replacing("-  b()", with: "   b()")) == [
-        "hunk 1 matches 1 places of Sources/Engine/Witan/A.swift, not one",
-        "should change 1 to 12 lines",
-      ])
-  }
-
   @Test func `iterating in hash order is found`() {
     let path = "Sources/Engine/Witan/A.swift"
     let declarations = """

@@ -65,7 +65,7 @@ extension StringProtocol {
     words.contains { word in
       utf8.withContiguousStorageIfAvailable { text in
         Array(word.utf8).withUnsafeBytes {
-          UnsafeRawBufferPointer(text).count(of: $0, limit: 1) > 0
+          UnsafeRawBufferPointer(text).contains(bytes: $0)
         }
       } ?? contains(word)
     }
@@ -73,19 +73,17 @@ extension StringProtocol {
 }
 
 extension UnsafeRawBufferPointer {
-  /// The number of occurrences of other bytes, up to a limit.
-  func count(of part: UnsafeRawBufferPointer, limit: Int = .max) -> Int {
+  fileprivate func contains(bytes part: UnsafeRawBufferPointer) -> Bool {
     guard let first = part.first, let base = baseAddress, let other = part.baseAddress else {
-      return 0
+      return false
     }
-    var (found, start) = (0, 0)
-    while found < limit, start + part.count <= count,
+    var start = 0
+    while start + part.count <= count,
       let place = memchr(base + start, Int32(first), count - start - part.count + 1)
     {
-      let isMatch = memcmp(place, other, part.count) == 0
-      found += isMatch ? 1 : 0
-      start = base.distance(to: place) + (isMatch ? part.count : 1)
+      if memcmp(place, other, part.count) == 0 { return true }
+      start = base.distance(to: place) + 1
     }
-    return found
+    return false
   }
 }

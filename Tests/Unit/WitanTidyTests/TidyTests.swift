@@ -3,7 +3,7 @@ import Testing
 /// Conventions that neither the compiler nor the formatter checks.
 struct TidyTests {
   @Test(arguments: [
-    Rule.layers, .purity, .noFatalErrors, .noHashOrder, .mutants, .domainTags, .portable,
+    Rule.layers, .purity, .noFatalErrors, .noHashOrder, .domainTags, .portable,
   ])
   func `the repository follows the rule`(_ rule: Rule) {
     let findings = rule.check(.real)
@@ -12,6 +12,5 @@ struct TidyTests {
 
   @Test func `the repository's files are found`() {
     #expect(Repository.real.files.count > 50)
-    #expect(Repository.real.files.count { $0.path.hasPrefix("Tests/Mutants/") } >= 50)
   }
 }

@@ -1,3 +1,4 @@
+import WitanCampaigns
 import WitanDraw
 import WitanSimulation
 import WitanText

@@ -28,8 +28,8 @@ package enum RollupCommand {
         "witan rollup --offline-sequencers 20 --invalid-blocks 5 --json | jq .metrics",
         "metrics with offline validators and invalid blocks, as JSON"),
       Example(
-        "witan rollup --selection fernet --events out.jsonl",
-        "record a run with proposers drawn by lottery"),
+        "witan rollup --events out.jsonl",
+        "record the events of a run"),
     ],
     subcommands: [FernetCommand.command, StressCommand.command] + ValidatorCommands.all
       + RollupClient.commands

@@ -161,11 +161,8 @@ extension ContractEvent.Offence {
   fileprivate var reason: String {
     switch self {
     case .named: "two blocks in one slot"
-    case .silence: "leading a slot and revealing nothing"
-    case .noProver: "an epoch without a prover"
     case .invalidBlock: "an invalid block"
     case .noContribution: "not contributing to a seed"
-    case .noProof: "a proof that didn't come"
     }
   }
 }

@@ -28,7 +28,6 @@ private struct RollupSimulator: Simulator {
     "Offline sequencers": ["offline-sequencers": "15", "epochs": "16"],
     "Votes on payloads": ["validators": "24", "epochs": "60", "offline-sequencers": "4"],
     "Payload models disagree": ["validators": "24", "epochs": "60"],
-    "Fernet lottery": ["selection": "fernet", "validators": "48"],
   ]
   let initial = RollupOptions()
   let parameters = RollupOptions.parameters

@@ -19,13 +19,6 @@ struct L1Transaction: Sendable {
     for case .processPendingBlock(let header, _, _) in calls { return header }
     return nil
   }
-
-  /// The call that reveals a block, if there is a lottery.
-  var revelation: ContractCall? {
-    calls.first { call in
-      if case .reveal = call { true } else { false }
-    }
-  }
 }
 
 struct L1Outcome: Sendable {
@@ -70,7 +63,7 @@ struct L1Fees: Sendable {
     var gas: UInt64 = 21_000
     for call in transaction.calls {
       switch call {
-      case .publish(let bytes), .reveal(_, effects: let bytes): gas += 16 * UInt64(bytes.count)
+      case .publish(let bytes): gas += 16 * UInt64(bytes.count)
       case .processPendingBlock(let header, _, let signatures):
         gas += 60_000 + 4_000 * UInt64(signatures.count) + UInt64(header.transactions) * size
       case .processProvenBlock: gas += 400_000

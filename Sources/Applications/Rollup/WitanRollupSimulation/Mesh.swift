@@ -1,5 +1,4 @@
 import WitanDraw
-import WitanSimulation
 
 /// The gossip network of validators: mesh links, and lazy links that carry announcements only.
 ///
@@ -56,13 +55,14 @@ struct Mesh: Sendable {
   private(set) var shortest: UInt32
   /// The number of online nodes.
   private(set) var present: Int
-  private let sizes: Scenario.Mesh
+  private let sizes: RollupScenario.MeshSizes
   private let isPrivate: [Bool]
   private let delay: @Sendable (Int, Int32) -> UInt32
   private var draw: Draw
 
   init(
-    count: Int, sizes: Scenario.Mesh, isPrivate: [Bool], latency: Distribution, floor: UInt64,
+    count: Int, sizes: RollupScenario.MeshSizes, isPrivate: [Bool], latency: Distribution,
+    floor: UInt64,
     draw: Draw
   ) {
     var draw = draw.split("mesh")
@@ -97,7 +97,7 @@ struct Mesh: Sendable {
   }
 
   private static func dial(
-    count: Int, sizes: Scenario.Mesh, isPrivate: [Bool], _ draw: inout Draw
+    count: Int, sizes: RollupScenario.MeshSizes, isPrivate: [Bool], _ draw: inout Draw
   ) -> [[Int32]] {
     var lists = [[Int32]](repeating: [], count: count)
     let open = (0..<count).filter { !isPrivate[$0] }

@@ -6,9 +6,6 @@ import WitanRollup
 /// The keys of all participants, and their initial accounts on L1.
 struct RollupAccounts: Sendable {
   let validators: [Signer]
-  /// The validators' secret keys, which the lottery needs for its proofs.
-  let secrets: [Ed25519.SecretKey]
-  let provers: [Signer]
   /// The owner of the governance contract, which may slash.
   let owner: Signer
   let scheme: SignatureScheme
@@ -17,21 +14,7 @@ struct RollupAccounts: Sendable {
     let authority = SimulatedAuthority(seed: scenario.seed)
     scheme = .simulated(authority)
     owner = authority.signer(1 << 40)
-    provers = (0..<scenario.provers).map { authority.signer(1 << 41 + UInt64($0)) }
-    guard scenario.selection == .fernet else {
-      secrets = []
-      validators = (0..<scenario.validators).map { authority.signer(1 << 32 + UInt64($0)) }
-      return
-    }
-    // Lottery proofs need real keys, even with simulated signatures.
-    secrets = (0..<scenario.validators).compactMap { index in
-      var seed = ByteWriter()
-      for byte in "validator".utf8 { seed.write(byte) }
-      seed.write(scenario.seed)
-      seed.write(UInt64(index))
-      return Ed25519.SecretKey(seed: SHA256.hash(seed.bytes).bytes)
-    }
-    validators = secrets.map { authority.signer(for: $0.publicKey) }
+    validators = (0..<scenario.validators).map { authority.signer(1 << 32 + UInt64($0)) }
   }
 
   /// The initial state of the contracts.
@@ -46,15 +29,6 @@ struct RollupAccounts: Sendable {
     rules.verifiesStates = false
     // Stakes leave room for some penalties.
     let least = Amount(rules.minimumStake.units / 3 * 5)
-    if scenario.selection == .fernet {
-      rules.proposerSelection = .fernet(uncles: scenario.uncles)
-      rules.revealSlots = max(rules.revealSlots, UInt64(scenario.uncles) + 1)
-    }
-    if scenario.bonds {
-      var bonds = RollupRules.Bonds()
-      bonds.isRace = scenario.race
-      rules.bonds = bonds
-    }
     var genesis = Contracts.Genesis()
     let dice = Dice(Draw(seed: scenario.seed).split("stakes"))
     genesis.validators = validators.enumerated().map { index, signer in
@@ -63,7 +37,6 @@ struct RollupAccounts: Sendable {
       let more = dice.word(UInt64(index)) % 901
       return (signer.publicKey, Amount(least.units / 100 * (100 + more)))
     }
-    if scenario.bonds { genesis.balances = provers.map { ($0.publicKey, .tokens(1_000)) } }
     genesis.rewards = .tokens(100_000)
     genesis.deposits = .tokens(1_000_000)
     genesis.randomness = withUnsafeBytes(of: scenario.seed.littleEndian) { SHA256.hash($0) }

@@ -52,12 +52,6 @@ extension RollupRun {
     {
       pool.giveBack(submission.transactions)
     }
-    // A leader reveals its block even if it is refused, or it would be slashed.
-    if transaction.header != nil, let revelation = transaction.revelation,
-      let sender = transaction.sender
-    {
-      submit([revelation], by: sender, for: transaction.slot, at: now, notBefore: now)
-    }
   }
 
   private mutating func record(
@@ -76,20 +70,8 @@ extension RollupRun {
       case .slashed(let key, let amount, let offence):
         metrics.slashes.append((height, offence))
         record(
-          .slashed, at: now, subject: node(key) ?? proving.prover(key), value: amount.units,
+          .slashed, at: now, subject: node(key), value: amount.units,
           detail: offence.rawValue)
-      case .slotSkipped(let slot): fail(slot, .skipped, at: now)
-      case .bondPosted(let epoch, let key, let amount):
-        record(
-          .bondPosted, at: now, actor: proving.prover(key), value: amount.units,
-          slot: table.lastSlot(of: epoch))
-      case .bondReturned(let epoch, let key, let amount):
-        record(
-          .bondReturned, at: now, subject: proving.prover(key), value: amount.units,
-          slot: table.lastSlot(of: epoch))
-      case .raceOpened(let epoch):
-        record(.raceOpened, at: now, value: epoch.rawValue, slot: table.lastSlot(of: epoch))
-        race(for: epoch)
       default: break
       }
     }

@@ -22,19 +22,16 @@ struct ProverPool: Sendable {
     let lanes: Int
   }
 
-  /// The provers' accounts on L1, which pay bonds.
-  let accounts: [Signer]
+  let count: Int
   let offline: Int
   let capacity: Int
   let span: Distribution
   var sessions: [Session] = []
   var work: [Work] = []
-  /// The last epoch for which provers were assigned to the one before it.
-  var present: Epoch = 0
   private var draw: Draw
 
-  init(_ scenario: RollupScenario, _ people: RollupAccounts, draw: Draw) {
-    accounts = people.provers
+  init(_ scenario: RollupScenario, draw: Draw) {
+    count = scenario.provers
     offline = scenario.offlineProvers
     capacity = max(1, scenario.proverCapacity)
     span = scenario.proof
@@ -44,18 +41,7 @@ struct ProverPool: Sendable {
   var isIdle: Bool { work.isEmpty }
 
   /// With offline provers, the first ones are offline.
-  func isOnline(_ prover: Int) -> Bool { prover >= offline && prover < accounts.count }
-
-  func prover(_ key: PublicKey) -> Int? { accounts.firstIndex { $0.publicKey == key } }
-
-  /// A transaction in the prover's name.
-  func transaction(
-    _ call: ContractCall, by prover: Int, for slot: SlotNumber, at time: Micros
-  ) -> L1Transaction {
-    L1Transaction(
-      sender: nil, signer: accounts[prover], calls: [call], slot: slot, notBefore: time,
-      sentAt: time)
-  }
+  func isOnline(_ prover: Int) -> Bool { prover >= offline && prover < count }
 
   /// Queues a block behind the prover's earlier ones. It takes a lane for each transaction, or all
   /// lanes several times, and then as long again for the root proof.
@@ -85,35 +71,11 @@ struct ProverPool: Sendable {
 extension RollupRun {
   /// Lets the coordinator of an epoch, the proposer of its last slot, open a session with its
   /// prover.
-  mutating func startEpoch(_ epoch: Epoch, at time: Micros) {
-    guard scenario.selection == .shuffle, let committeeSeats, scenario.provers > 0 else {
-      // With a lottery the last proposer isn't known yet: see `finalizeEpochs`.
-      return
-    }
+  mutating func startEpoch(_ epoch: Epoch) {
     let last = table.lastSlot(of: epoch)
-    guard let coordinator = committeeSeats.proposer(of: last).flatMap(node) else { return }
-    openSession(epoch, coordinator, at: time)
-  }
-
-  /// Opens a session. If bonds are required, the prover pays one first.
-  private mutating func openSession(_ epoch: Epoch, _ coordinator: Int, at time: Micros) {
+    guard let coordinator = committeeSeats?.proposer(of: last).flatMap(node) else { return }
     let prover = coordinator % max(1, scenario.provers)
     guard proving.isOnline(prover) else { return }
-    if scenario.bonds {
-      l1.submit(
-        proving.transaction(
-          .postBond(epoch), by: prover, for: table.lastSlot(of: epoch), at: time))
-    }
-    proving.sessions.append(.init(epoch: epoch, coordinator: coordinator, prover: prover))
-  }
-
-  /// Without a bond, the first available prover proves the epoch, unless another one does already.
-  mutating func race(for epoch: Epoch) {
-    guard !proving.sessions.contains(where: { $0.epoch == epoch }),
-      let prover = (0..<scenario.provers).first(where: { proving.isOnline($0) }),
-      let key = l1.contracts.proposers(of: table.lastSlot(of: epoch)).first,
-      let coordinator = node(key)
-    else { return }
     proving.sessions.append(.init(epoch: epoch, coordinator: coordinator, prover: prover))
   }
 
@@ -122,14 +84,6 @@ extension RollupRun {
     let contracts = l1.contracts
     let head = contracts.head
     let present = table.epoch(at: now)
-    if scenario.selection == .fernet, present > proving.present {
-      proving.present = present
-      if let key = contracts.proposers(of: table.lastSlot(of: present.previous)).first,
-        let coordinator = node(key)
-      {
-        openSession(present.previous, coordinator, at: now)
-      }
-    }
     for index in proving.sessions.indices where !proving.sessions[index].isFinalised {
       let epoch = proving.sessions[index].epoch
       let isOver = epoch < present
@@ -178,16 +132,13 @@ extension RollupRun {
     }
   }
 
-  /// Sends the proof of all unproven blocks of an epoch to L1, in the name of the coordinator, or
-  /// of the prover if there is a bond or a race.
+  /// Sends the proof of all unproven blocks of an epoch to L1, in the name of the coordinator.
   private mutating func submitProof(of session: ProverPool.Session, at now: Micros) {
     let contracts = l1.contracts
     let head = contracts.head
     let epoch = session.epoch
     let coordinator = session.coordinator
-    guard scenario.bonds || population.isOnline[coordinator], head.pending > head.proven else {
-      return
-    }
+    guard population.isOnline[coordinator], head.pending > head.proven else { return }
     var headers: [RollupHeader] = []
     var archive = Digest.zero
     for number in head.proven.next.rawValue...head.pending.rawValue {
@@ -200,11 +151,7 @@ extension RollupRun {
     }
     guard let last = headers.last else { return }
     let call = ContractCall.processProvenBlock(last.number, archive: archive)
-    if scenario.bonds {
-      l1.submit(proving.transaction(call, by: session.prover, for: last.slot, at: now))
-    } else {
-      submit([call], by: coordinator, for: last.slot, at: now, notBefore: now)
-    }
+    submit([call], by: coordinator, for: last.slot, at: now, notBefore: now)
   }
 
   public var result: RollupResult {

@@ -11,15 +11,12 @@ extension RollupRun {
     let start = table.start(of: slot)
     // Wait for L1's result of the slot before.
     let known = max(start, l1.knownSince)
-    guard let (proposer, rank) = leader(of: slot, at: known) else {
+    guard let proposer = proposer(of: slot, at: known) else {
       metrics.missedSlots += 1
       return false
     }
-    let begin = max(known + delay(of: rank), syncedAt[proposer])
-    if scenario.selection == .fernet {
-      record(.blockRevealed, at: begin, actor: proposer, count: rank, slot: slot)
-    }
-    let block = prepare(slot, by: proposer, rank: rank, at: begin)
+    let begin = max(known, syncedAt[proposer])
+    let block = prepare(slot, by: proposer, at: begin)
     metrics.proposed += 1
     if population.isEquivocal[proposer] {
       equivocate(slot, block, by: proposer)
@@ -40,9 +37,6 @@ extension RollupRun {
     return true
   }
 
-  /// Each uncle waits a quarter of the slot for those before it.
-  private func delay(of rank: Int) -> Micros { scenario.slot / 4 * UInt64(rank) }
-
   /// A block with the data of its proposal.
   struct Prepared {
     var header: RollupHeader
@@ -51,7 +45,7 @@ extension RollupRun {
     let transactions: [TransactionPool.Waiting]
     /// The time until which members attest.
     let closing: Micros
-    /// The time until which attestations count. An uncle's wait is added to both.
+    /// The time until which attestations count.
     let deadline: Micros
     /// The earliest time at which L1 can process it.
     let opening: Micros
@@ -60,8 +54,7 @@ extension RollupRun {
   mutating func sendTransactions(upTo time: Micros, for slot: SlotNumber) {
     guard pool.isFed else { return }
     var sent: [(Int, UInt64, TransactionPool.Waiting)] = []
-    // With a lottery the next proposer isn't known, so transactions go to all nodes.
-    let next = scenario.selection == .shuffle ? scheduled(slot).first.flatMap(node) : nil
+    let next = scheduled(slot)
     pool.send(
       until: time, to: population.isOnline, next: next, publicAt: table.end(of: slot)
     ) { sent.append(($0, $1, $2)) }
@@ -74,34 +67,17 @@ extension RollupRun {
     metrics.submittedTransactions += UInt64(sent.count)
   }
 
-  /// The proposer, and the number of validators before it that failed.
-  private mutating func leader(
-    of slot: SlotNumber, at start: Micros
-  ) -> (node: Int, rank: Int)? {
-    let candidates = scheduled(slot)
-    if candidates.isEmpty { fail(slot, .proposing, at: start) }
-    for (rank, key) in candidates.enumerated() {
-      guard let node = node(key) else { continue }
-      if rank == 0 {
-        record(
-          .proposerAssigned, at: start, subject: node, value: scenario.deadline.rawValue, slot: slot
-        )
-        if scenario.selection == .fernet {
-          record(.leaderSelected, at: start, subject: node, count: candidates.count, slot: slot)
-        }
-      }
-      if proposes(node, in: slot) { return (node, rank) }
-      fail(slot, .revealing, at: start + delay(of: rank + 1), by: node)
-    }
-    return nil
+  /// The proposer of a slot; nil if it makes no block.
+  private mutating func proposer(of slot: SlotNumber, at start: Micros) -> Int? {
+    guard let node = scheduled(slot) else { return nil }
+    record(
+      .proposerAssigned, at: start, subject: node, value: scenario.deadline.rawValue, slot: slot)
+    return proposes(node, in: slot) ? node : nil
   }
 
-  /// The validators that may propose in a slot, as L1 has them, or will have them when it draws
-  /// the committee.
-  private func scheduled(_ slot: SlotNumber) -> [PublicKey] {
-    let known = l1.contracts.proposers(of: slot)
-    guard known.isEmpty, scenario.selection == .shuffle, let committeeSeats else { return known }
-    return committeeSeats.proposer(of: slot).map { [$0] } ?? []
+  /// The validator that may propose in a slot, by the committee that L1 has or will draw.
+  private func scheduled(_ slot: SlotNumber) -> Int? {
+    (l1.contracts.proposer(of: slot) ?? committeeSeats?.proposer(of: slot)).flatMap(node)
   }
 
   private func proposes(_ node: Int, in slot: SlotNumber) -> Bool {
@@ -143,9 +119,9 @@ extension RollupRun {
 
   /// Executes known transactions on top of the last pending or submitted block.
   private mutating func prepare(
-    _ slot: SlotNumber, by proposer: Int, rank: Int, at begin: Micros
+    _ slot: SlotNumber, by proposer: Int, at begin: Micros
   ) -> Prepared {
-    let opening = table.end(of: slot.advanced(by: UInt64(rank)))
+    let opening = table.end(of: slot)
     let head = l1.contracts.head
     var parent = (number: head.pending, archive: head.archive, value: head.value)
     var isAhead = false
@@ -190,8 +166,8 @@ extension RollupRun {
     if population.isWrong[proposer] { header.stateRoot = .zero }
     return Prepared(
       header: header, effects: writer.bytes, time: time, transactions: transactions,
-      closing: table.start(of: slot) + scenario.window + delay(of: rank),
-      deadline: table.start(of: slot) + scenario.deadline + delay(of: rank), opening: opening)
+      closing: table.start(of: slot) + scenario.window,
+      deadline: table.start(of: slot) + scenario.deadline, opening: opening)
   }
 
   /// Lets the committee verify and attest; returns the arrivals at the proposer, its own
@@ -297,14 +273,7 @@ extension RollupRun {
       record(
         .l1Submission, at: block.deadline, actor: proposer, value: UInt64(inTime.count),
         detail: status, slot: slot)
-      fail(slot, .attesting, at: block.deadline, by: proposer)
       pool.giveBack(block.transactions)
-      if scenario.selection == .fernet, !population.isSecretive[proposer] {
-        // Revealing the block completes the leader's duty.
-        submit(
-          disclosure(of: block, by: proposer), by: proposer, for: slot, at: block.deadline,
-          notBefore: block.deadline)
-      }
       return
     }
     let time = inTime[threshold - 1].time
@@ -333,11 +302,10 @@ extension RollupRun {
     submit(calls, by: proposer, for: slot, at: time, notBefore: block.opening)
   }
 
-  /// The call that publishes a block's header and effects; with a lottery, in the leader's name.
+  /// The calls that publish a block's header and effects.
   private func disclosure(of block: Prepared, by proposer: Int) -> [ContractCall] {
     let header = ContractCall.publish(block.header.encoded)
     if population.isSecretive[proposer] { return [header] }
-    if scenario.selection == .fernet { return [.reveal(block.header, effects: block.effects)] }
     return [header, .publish(block.effects)]
   }
 }

@@ -21,8 +21,6 @@ public struct RollupRun: Sendable {
   let table: Timetable
   let keys: [PublicKey]
   let signers: [Signer]
-  /// Secret keys for the lottery's proofs.
-  let secrets: [Ed25519.SecretKey]
   let chainID: Digest
   private let nodes: [PublicKey: Int]
   var population: Population
@@ -99,7 +97,6 @@ public struct RollupRun: Sendable {
     losses = RareEvents(probability: scenario.loss, draw: draw.split("loss"))
     let people = RollupAccounts(scenario)
     signers = people.validators
-    secrets = people.secrets
     keys = signers.map(\.publicKey)
     nodes = Dictionary(uniqueKeysWithValues: zip(keys, keys.indices))
     chainID = SHA256.hash(Array("witan/1R".utf8) + keys.prefix(4).flatMap(\.bytes))
@@ -107,7 +104,7 @@ public struct RollupRun: Sendable {
     let contracts = try people.contracts(scenario, table, chainID)
     l1 = ModelledL1(contracts, scenario, draw: draw)
     pool = TransactionPool(scenario, draw: draw)
-    proving = ProverPool(scenario, people, draw: draw)
+    proving = ProverPool(scenario, draw: draw)
     record(.simulationStart, at: 0, value: UInt64(scenario.validators))
     recordMesh()
     for (node, key) in keys.enumerated() {
@@ -143,7 +140,6 @@ public struct RollupRun: Sendable {
   /// Simulates the next slot. Events that no earlier one can precede go to `sink`, in order.
   public mutating func step(into sink: (ArraySlice<Event>) -> Void) throws {
     let start = table.start(of: slot)
-    try enterAhead(slot)
     try advanceL1(upTo: start)
     let epoch = table.epoch(of: slot)
     if table.firstSlot(of: epoch) == slot { beginEpoch(epoch) }
@@ -175,8 +171,7 @@ public struct RollupRun: Sendable {
     try settle(into: sink)
   }
 
-  /// Continues L1 without new slots until every pending block is final or can't become final, and
-  /// all rounds have ended.
+  /// Continues L1 without new slots until every pending block is final or can't become final.
   public mutating func settle(into sink: (ArraySlice<Event>) -> Void) throws {
     let margin = UInt64(scenario.l1Finality) + 8
     let end = table.start(of: slot)
@@ -188,19 +183,12 @@ public struct RollupRun: Sendable {
       let tips = tips
       quiet = tips == known && proving.isIdle ? quiet + 1 : 0
       known = tips
-      if tips.finalised == tips.pending, l1.nextTime > end + scenario.slot * roundSpan { break }
+      if tips.finalised == tips.pending, l1.nextTime > end { break }
     }
     release(before: Micros(.max), into: sink)
     let time = max(end, l1.nextTime - scenario.l1Interval, l1.knownSince, sorter.latest)
     record(.simulationEnd, at: time, value: UInt64(eventCount + 1))
     release(before: Micros(.max), into: sink)
-  }
-
-  /// The number of slots after the last one in which a validator can still be slashed for it.
-  private var roundSpan: UInt64 {
-    let rules = l1.contracts.rules
-    let lottery = scenario.selection == .fernet ? rules.revealSlots : 0
-    return max(lottery, rules.bonds.map { $0.slots + $0.proofSlots } ?? 0)
   }
 
   private mutating func release(before time: Micros, into sink: (ArraySlice<Event>) -> Void) {
@@ -225,7 +213,7 @@ public struct RollupRun: Sendable {
     }
     contributeToSeed(at: start)
     slashConvicts(at: start)
-    if scenario.proving { startEpoch(epoch, at: start) }
+    if scenario.proving { startEpoch(epoch) }
   }
 
   /// Validators use the committee that L1 has, or will draw at the start of the epoch.

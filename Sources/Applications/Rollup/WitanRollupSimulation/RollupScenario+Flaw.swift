@@ -64,11 +64,6 @@ extension RollupScenario {
         ["offline-provers"], "\(offlineProvers) provers can't be offline of \(provers)",
         remedy: "give \(provers) at most")
     }
-    if bonds, !proving || provers == 0 {
-      return Diagnostic(
-        ["bonds", "proving", "provers"], "bonds need provers and proofs",
-        remedy: "give --bonds off, or a prover and --proving on")
-    }
     if equivocating > 0, !p2p {
       return Diagnostic(
         ["equivocating", "p2p"], "equivocation needs gossip",

@@ -23,9 +23,6 @@ extension RollupScenario {
     Setting(
       "committee", \.committee, .integer(1...1_000),
       "members of a committee; by default no more than there are validators"),
-    Setting("selection", \.selection, .oneOf(), "how proposers are selected"),
-    Setting(
-      "uncles", \.uncles, .integer(0...100), "validators that may replace a leader, with fernet"),
     Setting(
       "stakes", \.stakes, .oneOf(),
       "equal stakes, or one to ten times the minimum with selection by stake"),
@@ -101,8 +98,6 @@ extension RollupScenario {
       "transaction-size", \.transactionSize, .size(0...(1 << 20)),
       "data of a transaction on L1, at one gas per byte"),
     Setting("proving", \.proving, .onOff, "finished epochs are proven"),
-    Setting("bonds", \.bonds, .onOff, "provers stake a bond on an epoch and lose it if late"),
-    Setting("race", \.race, .onOff, "any prover may prove an epoch without a bond"),
     Setting("fees", \.fees, .onOff, "transactions pay fees"),
     Setting(
       "private", \.privateShare, .probability,

@@ -27,14 +27,6 @@ public struct RollupScenario: Equatable, Sendable {
     public var all: [Value] { [honest, lazy, byzantine] }
   }
 
-  /// The selection of proposers.
-  public enum Selecting: String, CaseIterable, Sendable {
-    /// Committee members take turns.
-    case shuffle
-    /// A lottery for each slot.
-    case fernet
-  }
-
   /// The distribution of stakes.
   public enum Stakes: String, CaseIterable, Sendable {
     /// Equal stakes, and committees drawn without weights.
@@ -68,10 +60,7 @@ public struct RollupScenario: Equatable, Sendable {
   public var slotsPerEpoch: UInt64 = 4
   public var slot: Micros = .seconds(12)
   public var committee = 48
-  public var selection = Selecting.shuffle
   public var stakes = Stakes.equal
-  /// The number of validators that can take over from a leader, with a lottery.
-  public var uncles = 1
 
   /// The share of each profile.
   public var shares = ByProfile(0.85, 0.10, 0.05)
@@ -99,7 +88,7 @@ public struct RollupScenario: Equatable, Sendable {
   /// The latest time into a slot at which its block is sent to L1; nil for two thirds of the slot.
   public var submissionDeadline: Micros?
 
-  public var mesh = Scenario.Mesh()
+  public var mesh = MeshSizes()
   /// The latency of a link.
   public var latency = Distribution.normal(mean: 50_000, deviation: 20_000)
   /// The least latency of any link.
@@ -122,10 +111,6 @@ public struct RollupScenario: Equatable, Sendable {
   public var p2p = true
   /// Whether finished epochs are proven. Only the time for a proof is simulated.
   public var proving = true
-  /// Whether provers pay a bond for an epoch before they prove it.
-  public var bonds = false
-  /// Whether any prover may prove an epoch without a bond.
-  public var race = true
   public var fees = true
   /// Transactions per second; 0 for blocks of ``blockTransactions`` without users.
   public var tps: UInt64 = 10

@@ -101,31 +101,8 @@ extension Request {
   /// item begins with this byte.
   package static let separateCalls: [UInt8] = [0xFF]
 
-  /// The same, and the calls run only after all calls of the request with the previous number. A
-  /// client can therefore send them before that request has ended.
-  package static let chainedCalls: [UInt8] = [0xFF, 0xFF]
-
-  package var hasSeparateCalls: Bool { begins(with: Self.separateCalls) || isChained }
-  package var isChained: Bool { begins(with: Self.chainedCalls) }
-
-  private func begins(with operation: [UInt8]) -> Bool {
-    !operations.isEmpty && operations.slice(at: 0) == operation[...]
-  }
-
-  /// Whether each of its separate calls has ended, by its reply. Only then may a chained request
-  /// follow.
-  func isCompleted(by reply: [UInt8]) -> Bool {
-    guard hasSeparateCalls else { return false }
-    return reply.withUnsafeBytes { bytes in
-      var reader = ByteReader(bytes)
-      // Decoding all results would allocate for each.
-      for _ in 0..<max(0, operations.count - 2) {
-        guard (try? reader.readUInt8()) != nil, let size = try? reader.readUInt32(),
-          (try? reader.skip(Int(size))) != nil
-        else { return false }
-      }
-      return (try? CallResult(from: &reader)).map { $0 != .aborted(.deferred) } ?? false
-    }
+  package var hasSeparateCalls: Bool {
+    !operations.isEmpty && operations.slice(at: 0) == Self.separateCalls[...]
   }
 
   /// The operations that are commands of a ``ReplicatedApplication``, and not reads.

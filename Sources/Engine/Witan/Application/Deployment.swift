@@ -176,9 +176,6 @@ public struct Deployment: Sendable {
 
   // MARK: Admission
 
-  /// Whether some revision may charge a fee for each request.
-  var chargesRequests: Bool { revisions.contains { $0.blocks != nil } }
-
   func makeQueue() -> any RequestQueue { revisions[0].admission?.makeQueue() ?? ClientTurns() }
 
   /// Whether a replica accepts a request from a client, apart from its claims.

@@ -99,23 +99,12 @@ extension ReplicatedApplication {
   ) {
     var budget = BlockBudget(of: block)
     var events: [Event] = []
-    let hasChains = block.requests.contains(where: \.isChained)
-    // The clients whose last request has left calls for another one. Their chained calls must not
-    // overtake those.
-    var interrupted: Set<PublicKey> = []
     for request in block.requests {
       events += lend(
         &state, to: request.client, in: block.header.height, at: block.header.timestamp,
         salt: request.digest
       ) { tx in
-        let mayRun = !request.isChained || !interrupted.contains(request.client)
-        let share = budget.next()
-        let reply = run(request, mayRun ? share : nil, &tx)
-        if hasChains, !request.isCompleted(by: reply) {
-          interrupted.insert(request.client)
-        } else {
-          interrupted.remove(request.client)
-        }
+        let reply = run(request, budget.next(), &tx)
         output.replies.append(reply)
         budget.spend(tx.state.meter.cost)
         output.costs.append(tx.state.meter.cost)
@@ -184,8 +173,6 @@ extension BlockPolicy {
         try tx.attempt { try copy.charge(request, in: &$0) }
         return tx.run(request, of: copy, in: block, within: budget, proofs: proofs)
       } catch {
-        // Refusing all calls would complete the request, so that the rest of its chain could run.
-        if budget == nil, request.isChained { return CallResult.aborted(.deferred).encoded }
         let calls = Self.isShared(request) ? request.operations.count - 1 : 1
         let refusal = CallResult(error, of: Failure.self).encoded
         let count = min(calls, Bounds.replyBytes / refusal.count)

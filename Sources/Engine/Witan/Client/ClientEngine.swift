@@ -48,8 +48,8 @@ public struct ClientEngine: Sendable {
     var query: UInt64?
   }
 
-  /// The session's tags for the shared requests, which end in order, and the shared fast read.
-  /// Single reads have higher ones.
+  /// The session's tags for the shared request and the shared fast read. Single reads have higher
+  /// ones.
   private static let requestTag: UInt64 = 1
   private static let rowsTag: UInt64 = 2
   /// A connected replica loses a request only under overload, and an earlier repetition would add
@@ -69,9 +69,9 @@ public struct ClientEngine: Sendable {
   private var lastQuery = Self.rowsTag
   /// The latest certified state that was read. Later reads don't go back behind it.
   private var certified: SequenceNumber = 0
-  /// The latest requests, and when each went to the replicas that have neither replied nor
+  /// The present request, and when it went to the replicas that have neither replied nor
   /// disconnected since.
-  private var inTransit: [(request: Digest, since: [ReplicaID: Micros])] = []
+  private var inTransit: (request: Digest, since: [ReplicaID: Micros]) = (.zero, [:])
 
   private var timeouts = Deadlines()
   private var pauses = Deadlines()
@@ -129,13 +129,10 @@ public struct ClientEngine: Sendable {
     case .call(let call, let tag, let timeout): begin(call, tag: tag, timeout: timeout)
     case .cancel(let tag): cancel(tag)
     case .reply(let reply):
-      if let index = inTransit.firstIndex(where: { $0.request == reply.body.request }) {
-        inTransit[index].since[reply.signer] = nil
-      }
+      if reply.body.request == inTransit.request { inTransit.since[reply.signer] = nil }
       feed(.reply(reply))
     case .answer(let answer): feed(.answer(answer))
-    case .disconnected(let replica):
-      for index in inTransit.indices { inTransit[index].since[replica] = nil }
+    case .disconnected(let replica): inTransit.since[replica] = nil
     case .alarm: fireTimers()
     }
     sendShared()
@@ -205,9 +202,7 @@ public struct ClientEngine: Sendable {
       feed(.read(tag: Self.rowsTag, question: Reading.question(for: operations), .fast()))
     }
     let limit = sharesRequests ? Int(session.parameters.requestByteLimit) : 0
-    while let operations = requests.nextRequest(
-      byteLimit: limit, canChain: session.canChain, at: now.uptime)
-    {
+    while let operations = requests.nextRequest(byteLimit: limit, at: now.uptime) {
       // Another client may have used this key since the last request.
       session.skipNumbers(below: now.timeOfDay.rawValue)
       feed(.submit(tag: Self.requestTag, operations: operations))
@@ -299,7 +294,6 @@ public struct ClientEngine: Sendable {
       switch effect {
       case .receipt(_, let signed): receipt = signed
       case .proof(let pages): proof = pages
-      case .finished(_, .skipped): requests.skip()
       case .finished(let tag, let completion): finish(tag, completion.result, receipt, proof)
       default: break
       }
@@ -307,18 +301,15 @@ public struct ClientEngine: Sendable {
   }
 
   private mutating func broadcast(_ request: Request) {
-    let known = inTransit.firstIndex { $0.request == request.digest }
-    var times = known.map { inTransit.remove(at: $0).since } ?? [:]
+    if inTransit.request != request.digest { inTransit = (request.digest, [:]) }
     var waiting: [ReplicaID] = []
     for replica in session.members.members.map(\.id) {
-      if let since = times[replica], now.uptime - since < Self.patience {
+      if let since = inTransit.since[replica], now.uptime - since < Self.patience {
         waiting.append(replica)
       } else {
-        times[replica] = now.uptime
+        inTransit.since[replica] = now.uptime
       }
     }
-    if inTransit.count == Bounds.chainedRequests { inTransit.removeFirst() }
-    inTransit.append((request.digest, times))
     actions.append(.broadcast(.request(request), except: waiting))
   }
 
@@ -368,7 +359,7 @@ extension ClientSession.Completion {
     case .executedWithoutResult(let block): .failure(.resultTooLong(at: block))
     case .declined(let reason): .failure(.declined(reason: reason))
     case .superseded: .failure(.superseded)
-    case .unknown, .skipped: .failure(.unknown)
+    case .unknown: .failure(.unknown)
     case .unanswered(let refusal): .failure(.unanswered(refusal))
     case .notTaken(let objection): .failure(.notSent(objection))
     }

@@ -1,8 +1,8 @@
 extension ClientSession {
   /// An input of a session. Tags are chosen by the caller and identify what it submitted.
   package enum Input: Sendable {
-    /// Have a bundle of operations executed, as a unit and at most once. While others are in
-    /// progress, it must be chained: see ``ClientSession/canChain``.
+    /// Have a bundle of operations executed, as a unit and at most once. It is refused while
+    /// another bundle is in progress.
     case submit(tag: UInt64, operations: [[UInt8]])
     /// Read the state.
     case read(tag: UInt64, question: [UInt8], Read)
@@ -94,9 +94,6 @@ extension ClientSession {
     /// It is unknown whether the bundle was executed: it expired before a quorum answered, and the
     /// sessions of that time are gone. Or it was abandoned.
     case unknown
-    /// None of the bundle's calls was executed, or ever will be: it was chained to one that didn't
-    /// run to its end.
-    case skipped
     /// The answer to a read, from the state after this sequence.
     case answered([UInt8], at: SequenceNumber)
     /// No replica answered the read, or all refused.

@@ -16,8 +16,6 @@ extension ClientSession {
     let bundle: Bundle
     let request: Request
     var tally: ClaimTally<Claim>
-    /// For a chained request, the block in which the one before it ran.
-    var predecessor: SequenceNumber?
   }
 
   // MARK: Bundles
@@ -27,7 +25,6 @@ extension ClientSession {
       return effects.append(.finished(tag: tag, .notTaken(objection)))
     }
     let bundle = Bundle(tag: tag, operations: operations)
-    if case .requesting = phase { return chain(bundle, into: &effects) }
     repetitions = 0
     if isNumberChecked, let confirmedAt, now - confirmedAt <= Micros(options.probeInterval) {
       sign(bundle, into: &effects)
@@ -51,9 +48,7 @@ extension ClientSession {
     guard operations.count <= Bounds.operations, bytes <= Bounds.blockBytes else {
       return .tooLarge
     }
-    guard case .idle = phase else {
-      return canChain && operations[0] == Request.chainedCalls ? nil : .queueFull
-    }
+    guard case .idle = phase else { return .queueFull }
     // The last number is never used, because there would be none after it.
     return number == .max ? .exhausted : nil
   }
@@ -73,19 +68,14 @@ extension ClientSession {
 
   // MARK: Sending
 
-  /// A request that is valid for as long as possible.
-  mutating func request(for bundle: Bundle, number: UInt64) -> Request {
-    Request(
-      number: number, expiry: executed.credible(members).advanced(by: parameters.requestLifetime),
-      operations: bundle.operations, signer: signer, chain: light.verifier.chain)
-  }
-
   private mutating func sign(_ bundle: Bundle, into effects: inout [Effect]) {
     guard Request.footprint(of: bundle.operations) <= parameters.requestByteLimit else {
       return finish(bundle, .notTaken(.tooLarge), into: &effects)
     }
     guard number < .max else { return finish(bundle, .notTaken(.exhausted), into: &effects) }
-    let request = request(for: bundle, number: number)
+    let request = Request(
+      number: number, expiry: executed.credible(members).advanced(by: parameters.requestLifetime),
+      operations: bundle.operations, signer: signer, chain: light.verifier.chain)
     phase = .requesting(
       Outstanding(bundle: bundle, request: request, tally: ClaimTally(peers: members.count)))
     repetitions = 0
@@ -97,10 +87,6 @@ extension ClientSession {
     guard let request = awaited else { return }
     effects.append(.broadcast(request))
     if repetitions == 0 { sentAt = now }
-    setRequestTimer(into: &effects)
-  }
-
-  mutating func setRequestTimer(into effects: inout [Effect]) {
     let timer = Timer(purpose: .request, generation: nextGeneration())
     requestTimer = timer.generation
     effects.append(.setTimer(timer, after: waitForAnswers()))
@@ -108,13 +94,15 @@ extension ClientSession {
 
   // MARK: Replies
 
-  /// Whether the reply is to a request in progress. Others are ignored without a signature check.
+  /// Whether the reply is to the current request. Others are ignored without a signature check.
   package func awaits(_ reply: Reply) -> Bool {
-    awaited.map(reply.answers) == true || chained.contains { reply.answers($0.request) }
+    guard let request = awaited else { return false }
+    return reply.body.client == request.client && reply.body.number == request.number
+      && reply.body.request == request.digest
   }
 
   mutating func receive(_ reply: Reply, into effects: inout [Effect]) {
-    guard awaited.map(reply.answers) == true else { return keepForChained(reply) }
+    guard awaits(reply) else { return }
     guard reply.statement.epoch == light.epoch else {
       if reply.statement.epoch > light.epoch {
         followEpochs(asking: reply.signer, into: &effects)
@@ -198,9 +186,6 @@ extension ClientSession {
         }, lineage: light.lineage)
       effects.append(.receipt(tag: outstanding.bundle.tag, receipt))
       ran(outstanding.bundle, outcome, at: sequence, into: &effects)
-    // The session that it continues may be gone by now, so its calls need a new chain.
-    case .expired where includesCorrect && outstanding.request.isChained:
-      finish(outstanding.bundle, .skipped, into: &effects)
     case .expired where includesCorrect:
       // It wasn't executed and never will be: sign it again with the same number.
       confirmedAt = now
@@ -241,10 +226,6 @@ extension ClientSession {
       // A replica that is behind refuses requests that expire too far ahead of it. That isn't
       // final.
       return sequence >= outstanding.request.expiry ? .expired : nil
-    case .refused(.outOfOrder):
-      // After its predecessor, this means that the session was evicted, and the request can't run
-      // any more.
-      return outstanding.predecessor.map { sequence > $0 } == true ? .expired : nil
     case .refused(.forgotten): return .forgotten
     case .refused(let refusal): return .refused(refusal)
     }
@@ -282,11 +263,7 @@ extension ClientSession {
     _ bundle: Bundle, _ completion: Completion, into effects: inout [Effect]
   ) {
     // A number that was signed is never used again.
-    var signed: Request?
-    if case .requesting(let outstanding) = phase {
-      signed = outstanding.request
-      number += 1
-    }
+    if case .requesting = phase { number += 1 }
     phase = .idle
     confirmations.removeAll(keepingCapacity: true)
     requestTimer = nil
@@ -296,6 +273,5 @@ extension ClientSession {
       effects.append(.relieved)
     }
     effects.append(.finished(tag: bundle.tag, completion))
-    if let signed, !chained.isEmpty { continueChain(after: signed, completion, into: &effects) }
   }
 }

@@ -1,13 +1,13 @@
 /// The messages of a `ClientEngine`, and their quorums. It has bundles of operations executed
 /// exactly once, and reads the state. It doesn't trust any single replica, and none can block it.
 ///
-/// The session waits for one request at a time. A few chained ones may follow it, and the engine
-/// keeps the others. The effect of each input:
+/// The session has one request at a time, and the engine keeps further calls until it has ended.
+/// The effect of each input:
 ///
 /// ```
 /// input           idle             probing                    requesting
 /// --------------  ---------------  -------------------------  -----------------------------------
-/// submit          probes, or       refused                    sends a chained request
+/// submit          probes, or       refused                    refused
 ///                 sends a request
 /// reply           ignored          with a quorum: sends the   with a quorum of equal ones:
 ///                                  request                    finished
@@ -62,8 +62,6 @@ package struct ClientSession: Sendable {
   // Requests.
   var phase: Phase = .idle
   var number: UInt64
-  /// The requests with the next numbers, which are chained to the present one.
-  var chained: [ChainedRequest] = []
   /// The latest probe: a request that is never valid, because no sequence is that low. Every
   /// replica refuses it, and its reply contains the last sequence that it executed, and the last
   /// number of this key.
@@ -129,9 +127,7 @@ package struct ClientSession: Sendable {
 
   /// The number of bundles and reads in progress.
   package var unfinished: Int {
-    var count = reads.count + chained.count
-    if case .idle = phase {} else { count += 1 }
-    return count
+    if case .idle = phase { reads.count } else { reads.count + 1 }
   }
 
   /// Skips the numbers that another session with this key may have used in the meantime.
@@ -145,8 +141,7 @@ package struct ClientSession: Sendable {
     return switch phase {
     case .idle: ofReads
     case .probing(let bundle): ofReads + [bundle.tag]
-    case .requesting(let outstanding):
-      ofReads + [outstanding.bundle.tag] + chained.map(\.bundle.tag)
+    case .requesting(let outstanding): ofReads + [outstanding.bundle.tag]
     }
   }
 
@@ -170,7 +165,6 @@ package struct ClientSession: Sendable {
 
   /// The known members are no longer trusted: everything in progress ends.
   private mutating func expire(_ input: Input, into effects: inout [Effect]) {
-    // Chained requests share a tag, so they must end in the order in which they began.
     for tag in tags { abandon(tag, into: &effects) }
     switch input {
     case .submit(let tag, _), .read(let tag, _, _):
@@ -190,7 +184,6 @@ package struct ClientSession: Sendable {
       // members can't make a client send faster.
       unansweredRepetitions = heard > heardBefore ? 0 : unansweredRepetitions + 1
       sendRequest(into: &effects)
-      repeatChained(into: &effects)
       followEpochsIfUnconfirmed(into: &effects)
     case .read(let number):
       guard let index = reads.firstIndex(where: { $0.query.number == number }),
@@ -240,9 +233,7 @@ package struct ClientSession: Sendable {
     lastNumbers = [:]
     confirmations = [:]
     if case .requesting(let outstanding) = phase,
-      ([outstanding.request] + chained.map(\.request)).contains(where: {
-        $0.footprint > parameters.requestByteLimit
-      })
+      outstanding.request.footprint > parameters.requestByteLimit
     {
       // The limit was lowered, and replicas drop the request without a reply.
       abandon(outstanding.bundle.tag, into: &effects)

@@ -18,12 +18,7 @@ extension Engine {
       return refuse(request, .notServing, isForwarded)
     }
     switch sessions.judge(request, at: replica.executed.next) {
-    case .run:
-      // A request that comes too early in its block doesn't run, and would take its place without
-      // paying a fee.
-      guard acceptsEarlyRequests || sessions.isInOrder(request) else {
-        return refuse(request, .outOfOrder, isForwarded)
-      }
+    case .run: break
     case .refused(.notServing): return recordDamage()
     case .refused(let refusal): return refuse(request, refusal, isForwarded)
     case .repeated(let outcome, let sequence):

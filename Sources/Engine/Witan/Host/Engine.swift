@@ -71,8 +71,6 @@ package struct Engine: Sendable {
   /// state was replaced. Clients may have received replies up to there.
   var executedBefore: SequenceNumber
   let doubtful: DoubtfulBlocks
-  /// Whether a chained request is accepted before the one that it follows has run.
-  var acceptsEarlyRequests = true
   /// The leader's proposals of which some requests are missing, oldest first.
   var incomplete: [IncompleteProposal] = []
   /// The last block that was applied to the present sessions. At a checkpoint, the replica counts

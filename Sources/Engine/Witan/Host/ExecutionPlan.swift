@@ -67,11 +67,6 @@ struct ExecutionPlan: Sendable {
       if let number = ranHere[request.client], request.number <= number {
         treatment = .refused(.stale)
       }
-      if treatment == .run, request.isChained,
-        !(ranHere[request.client].map { $0 + 1 == request.number } ?? sessions.isInOrder(request))
-      {
-        treatment = .refused(.outOfOrder)
-      }
       if treatment == .run, !isAlone { ranHere[request.client] = request.number }
       if treatment != .run, treatments.isEmpty {
         treatments = Array(repeating: .run, count: requests.count)

@@ -115,7 +115,6 @@ public struct Host: Sendable {
       replica, sessions, recovering: records, recovery, nonce: nonce ?? now.timeOfDay.rawValue,
       at: now)
     engine.revisions = application.revisionNumbers
-    engine.acceptsEarlyRequests = !application.chargesRequests
   }
 
   // MARK: State

@@ -9,9 +9,6 @@ enum SystemKey: UInt8 {
   case session
   /// Followed by a sequence and a client's key, without a value: the sessions by their last use.
   case use
-  /// Followed by a sequence and the digest of a request that ran there: a long result that its
-  /// session keeps.
-  case result
 
   var bytes: [UInt8] { [rawValue] }
 }
@@ -30,8 +27,7 @@ extension StateMap {
 /// replicated state, so that all replicas decide alike.
 ///
 /// A request runs if its number is higher than all that ran for its client, and its expiry is
-/// neither past nor more than a horizon ahead. A chained request must also have the very next
-/// number, and all calls of the previous request must have ended.
+/// neither past nor more than a horizon ahead.
 ///
 /// A full table evicts the session that was idle longest, and raises the *floor* above the expiry
 /// of all requests that ran in it. Without a session, a request runs only if its expiry isn't below
@@ -80,10 +76,6 @@ struct SessionTable: Sendable {
     SystemKey.use.bytes + sequence.rawValue.bigEndian.encoded + client
   }
 
-  private static func key(of result: Session.Result) -> [UInt8] {
-    SystemKey.result.bytes + result.sequence.rawValue.bigEndian.encoded + result.request.bytes
-  }
-
   /// The lowest number with which a request of this client can run.
   func nextNumber(of client: PublicKey) -> UInt64 {
     (state.record(Self.key(ofSession: client.bytes)) as Session?).map { $0.number &+ 1 } ?? 1
@@ -97,27 +89,14 @@ struct SessionTable: Sendable {
       : ReplyBody(to: request, outcome: .refused(refusal))
   }
 
-  /// False for a chained request whose predecessor hasn't run yet.
-  func isInOrder(_ request: Request) -> Bool {
-    guard request.isChained else { return true }
-    let session: Session? = state.record(Self.key(ofSession: request.client.bytes))
-    return session.map { $0.number &+ 1 } == request.number
-  }
-
-  /// Decides how a request would be treated if it were executed at this sequence, and in order.
+  /// Decides how a request would be treated if it were executed at this sequence.
   func judge(_ request: Request, at sequence: SequenceNumber) -> Treatment {
     let failures = state.reader.failures
     let session: Session? = state.record(Self.key(ofSession: request.client.bytes))
     guard session != nil || state.reader.failures == failures else { return .refused(.notServing) }
     if let session, request.number <= session.number {
-      guard let result = session.results.first(where: { $0.request == request.digest }) else {
-        return .refused(.stale)
-      }
-      let outcome = result.outcome ?? state.record(Self.key(of: result))
-      return outcome.map { .repeated($0, at: result.sequence) } ?? .refused(.notServing)
-    }
-    if let session, request.number == session.number + 1, !session.isCompleted, request.isChained {
-      return .refused(.outOfOrder)
+      guard session.request == request.digest else { return .refused(.stale) }
+      return .repeated(session.outcome, at: session.sequence)
     }
     guard request.expiry >= session?.floor ?? floor else { return .refused(.forgotten) }
     guard request.expiry >= sequence,
@@ -141,16 +120,8 @@ struct SessionTable: Sendable {
     }
     let session = Session(request, outcome: outcome, at: sequence, after: previous, floor: floor)
     count += session.weight
-    deleteResults(previous?.results.dropFirst(session.results.count - 1))
-    if session.results[0].outcome == nil {
-      state.put(Self.key(of: session.results[0]), outcome.encoded)
-    }
     state.put(key, session.encoded)
     state.put(Self.key(ofUse: sequence, by: client), [])
-  }
-
-  private mutating func deleteResults(_ results: ArraySlice<Session.Result>?) {
-    for result in results ?? [] where result.outcome == nil { state.put(Self.key(of: result), nil) }
   }
 
   /// Evicts the sessions beyond the limit. Called before each block is executed.
@@ -166,7 +137,6 @@ struct SessionTable: Sendable {
       let key = Self.key(ofSession: use.suffix(PublicKey.byteCount))
       let session: Session? = state.record(key)
       if let session { floor = max(floor, session.lastExpiry.next) }
-      deleteResults(session?.results[...])
       state.put(key, nil)
       state.put(use, nil)
       count = count - min(count, session?.weight ?? 1)

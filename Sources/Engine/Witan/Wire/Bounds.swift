@@ -6,8 +6,6 @@ public enum Bounds {
   public static let blockRequests = 65_536
   /// The number of operations in a request.
   public static let operations = 4_096
-  /// The number of requests that a client can have in flight. Its session keeps as many results.
-  public static let chainedRequests = 4
   /// The size of an operation.
   public static let operationBytes = blockBytes
   /// The size of a query, or of its answer.

@@ -23,8 +23,6 @@ public enum Refusal: UInt8, Error, CaseIterable, Sendable, CustomStringConvertib
   case unprovable = 10
   /// The network serves only listed clients, or the key may not change the network.
   case forbidden = 11
-  /// The request is chained to the previous one of its client, which hasn't run, or not to its end.
-  case outOfOrder = 12
 
   public var description: String {
     switch self {
@@ -38,7 +36,6 @@ public enum Refusal: UInt8, Error, CaseIterable, Sendable, CustomStringConvertib
     case .resultTooLong: "its result is too long"
     case .notYetCertified: "no certified state is recent enough"
     case .forbidden: "the network doesn't permit this key"
-    case .outOfOrder: "the request before it hasn't run to its end"
     case .unprovable: "the application can't prove an answer to it"
     }
   }

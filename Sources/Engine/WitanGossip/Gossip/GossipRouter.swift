@@ -216,9 +216,3 @@ extension GossipRouter {
     return topics.count - 1
   }
 }
-
-extension GossipRouter {
-  package func isNeighbour(_ node: NodeIndex) -> Bool { peers.slot(of: node) != nil }
-
-  package var neighbourCount: Int { peers.slots.count }
-}

@@ -18,14 +18,6 @@ const validatorView = view => [
       slot.block?.hops, slot.attestations.length,
       { text: percent(slot.attestations.length / (slot.committee || 1)), value: slot.attestations.length / (slot.committee || 1) }, slot.number]))]
 
-const replicaView = ({ replicas: [view] }) => [
-  facts([
-    ['state', view.standing], ['view', view.view], ['leader', view.leader], ['last executed block', view.executed],
-    ['stable checkpoint', view.stable], ['waiting requests', view.waiting]]),
-  table('Sequence numbers in its window', ['sequence', 'state', 'block', 'prepares from', 'commits from'],
-    view.slots.toReversed().map(slot => [
-      slot.sequence, slot.state, { text: slot.block?.slice(0, 8), mono: true }, slot.prepares.join(', '), slot.commits.join(', ')]))]
-
 function nodeView(run) {
   const node = h('input', { type: 'number', min: 0, value: 0 })
   const end = Math.ceil(run.endMillis)
@@ -33,8 +25,8 @@ function nodeView(run) {
   const time = h('input', { type: 'range', min: 0, max: end, value: Math.round(end / 2), 'aria-label': 'Time' })
   time.oninput = () => { time.ariaValueText = clock.value = duration(+time.value) }
   time.oninput()
-  return question([field(run.cluster ? 'Replica' : 'Validator', node), h('label.grow', {}, h('span', {}, 'Time: ', clock), time)], async () =>
-    (run.cluster ? replicaView : validatorView)(await call('lab_getView', [run.id, +node.value, +time.value])))
+  return question([field('Validator', node), h('label.grow', {}, h('span', {}, 'Time: ', clock), time)], async () =>
+    validatorView(await call('lab_getView', [run.id, +node.value, +time.value])))
 }
 
 function events(run, kinds) {
@@ -67,8 +59,9 @@ function events(run, kinds) {
 }
 
 const tools = kinds => run => [
-  { title: run.cluster ? "A replica's view" : "A validator's view", content: () => nodeView(run) },
-  ...run.cluster ? [] : [{ title: 'Slashable', content: () => question([], async () => slashable().show(await call('lab_getSlashable', [run.id]))) }],
+  ...run.cluster ? [] : [
+    { title: "A validator's view", content: () => nodeView(run) },
+    { title: 'Slashable', content: () => question([], async () => slashable().show(await call('lab_getSlashable', [run.id]))) }],
   { title: 'Events', content: () => events(run, kinds) },
 ]
 

@@ -48,14 +48,14 @@ extension EventKinds {
   /// Events that all nodes know of: time, assignments and L1.
   public static let known: EventKinds = [
     .simulationStart, .simulationEnd, .epochStart, .epochEnd, .slotStart, .slotEnd,
-    .committeeSelected, .proposerAssigned, .leaderSelected, .pendingBlock, .provenBlock,
+    .committeeSelected, .proposerAssigned, .pendingBlock, .provenBlock,
     .finalisedBlock, .l1Finalized, .l1Reorganised,
   ]
 
   /// The stages of a block, from its proposer to L1.
   public static let key: EventKinds = [
-    .proposerAssigned, .leaderSelected, .blockRevealed, .blockProposed, .equivocationSeen,
-    .signaturesCollected, .l1Submission, .callRefused, .l1Finalized, .pendingBlock, .roundFailed,
+    .proposerAssigned, .blockProposed, .equivocationSeen,
+    .signaturesCollected, .l1Submission, .callRefused, .l1Finalized, .pendingBlock,
     .proposalAccepted, .proposalRefused, .prepared, .decided, .executed, .claimsProved,
     .faultProved,
   ]

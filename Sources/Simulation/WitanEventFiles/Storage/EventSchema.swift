@@ -7,7 +7,7 @@ import WitanText
 enum EventSchema {
   /// "WTNE", the application ID by which `file` and Witan recognise the database.
   static let applicationID: Int64 = 0x5754_4e45
-  static let version: Int64 = 1
+  static let version: Int64 = 2
 
   static func prepare(_ database: SQLite, command: String?) throws(Diagnostic) {
     try database.run("PRAGMA page_size = 8192")
@@ -17,7 +17,7 @@ enum EventSchema {
     try database.run("PRAGMA journal_mode = MEMORY")
     try database.run("BEGIN IMMEDIATE")
     try database.run("PRAGMA application_id = 1465142853")
-    try database.run("PRAGMA user_version = 1")
+    try database.run("PRAGMA user_version = 2")
     try database.run(
       """
       CREATE TABLE log (

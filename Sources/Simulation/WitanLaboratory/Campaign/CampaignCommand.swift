@@ -1,4 +1,5 @@
 import Witan
+import WitanCampaigns
 import WitanProgram
 import WitanSimulation
 import WitanText

@@ -1,3 +1,4 @@
+import WitanCampaigns
 import WitanSimulation
 import WitanText
 

@@ -1,4 +1,5 @@
 import Witan
+import WitanCampaigns
 import WitanClient
 import WitanProgram
 import WitanSimulation

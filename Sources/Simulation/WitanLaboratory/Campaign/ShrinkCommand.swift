@@ -1,3 +1,4 @@
+import WitanCampaigns
 import WitanProgram
 import WitanSimulation
 import WitanSystem

@@ -150,9 +150,9 @@ extension Lab {
       getEvents,
       RPCMethod(
         "lab_getView",
-        "The state of a validator or replica, as witan events view --json prints it.",
+        "The state of a validator, as witan events view --json prints it.",
         [
-          Self.id, .init("node", .count, "the number of a validator or replica"),
+          Self.id, .init("node", .count, "the number of a validator"),
           .init("atMillis", .count, "the time since the start"),
         ], returns: .any, cost: .high
       ) { [self] arguments in

@@ -54,7 +54,7 @@ extension Event {
   package var style: TextStyle? {
     switch kind {
     case .pendingBlock, .provenBlock, .finalisedBlock, .l1Finalized, .nodeOnline: .good
-    case .nodeOffline, .callRefused, .slashed, .equivocationSeen, .l1Reorganised, .roundFailed: .bad
+    case .nodeOffline, .callRefused, .slashed, .equivocationSeen, .l1Reorganised: .bad
     case .executed, .machineStarted, .machineResumed, .checkpointStable, .stateInstalled: .good
     case .machineDied, .machineHalted, .faultProved, .proposalRefused, .stateDiverged,
       .violationFound:

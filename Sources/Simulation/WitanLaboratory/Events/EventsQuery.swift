@@ -18,11 +18,14 @@ package struct EventsQuery {
     self.study = study
   }
 
-  /// Prints the state of replicas, or of one node of the study.
+  /// Prints the state of one node of the study.
   package func printView() throws {
-    guard try Self.isOfReplicas(file) else { return try study.printView(self) }
-    let machine = options.validator.map { Int($0) }
-    try EventReplay(path: file, output: output, machine: machine, instant: options.instant).show()
+    guard try !Self.isOfReplicas(file) else {
+      throw Diagnostic(
+        "events don't contain the state of replicas",
+        remedy: "run the scenario again, with witan replay SCENARIO --at 1s", in: file)
+    }
+    try study.printView(self)
   }
 
   /// Passes matching events to `body`. Warns if some are missing.

@@ -8,7 +8,6 @@ import WitanText
 /// `witan replay`
 package enum ReplayCommand {
   struct Options: Sendable {
-    /// A scenario, or the events of a run.
     var file: String?
     var instant: Micros?
     var replica: Int?
@@ -21,14 +20,11 @@ package enum ReplayCommand {
     Command(
       "replay", .study, "repeat a run, or show its replicas at any instant",
       discussion: [
-        "A scenario is run again, with the same result each time. Recorded events are only read; with "
-          + "those of witan rollup, --replica is the number of a validator."
+        "A scenario has the same result each time. witan simulate --save-scenario writes one."
       ],
       options: Options(),
       parameters: [
-        .operand(
-          \.file, .file, isRequired: true,
-          "a scenario, or events in a .sqlite file"),
+        .operand(\.file, .file, isRequired: true, "a scenario"),
         .option("at", \.instant, .duration(), "instant to show, like 2.5s; default: the end"),
         .option("replica", \.replica, .integer(0...100_000), "replica to show; default: all"),
         .flag("follow", \.follows, "print the events after that instant"),
@@ -44,19 +40,20 @@ package enum ReplayCommand {
         Example(
           "witan replay crash.scenario --at 1s --follow --until 1.2s",
           "prints the events of 200 ms"),
-        Example("witan replay run.sqlite --at 2.5s", "shows all replicas of a recorded run"),
       ]
     ) { options, output in
       guard let file = options.file else { return .usage }
       try options.checkSpan()
       if (try? EventFormat(of: file)) != nil {
-        try options.show(eventsIn: file, output, laboratory.study)
-        return .success
+        throw Diagnostic(
+          "it contains events", remedy: "give a scenario, or use witan events", in: file)
       }
       let request = try ScenarioRequest(SimulateOptions(file: file), in: laboratory)
       let scenario = request.scenario
       if let replica = options.replica, replica >= scenario.machines {
-        throw Diagnostic.noReplica(replica, among: scenario.machines)
+        throw Diagnostic(
+          "--replica \(replica): there are only \(scenario.machines) replicas",
+          remedy: "give a number from 0 to \(scenario.machines - 1)")
       }
       var run = try request.begin()
       guard options.instant != nil || options.end != nil || options.replica != nil else {
@@ -80,15 +77,11 @@ package enum ReplayCommand {
     _ run: inout Run, _ scenario: Scenario, _ options: Options, _ output: Output
   ) throws -> ExitCode {
     let file = try options.events.map { try EventWriter(path: $0) }
-    var recorder = RunRecorder(
-      of: &run, scenario, traces: options.follows, keepsBook: true, in: file)
+    var recorder = RunRecorder(of: &run, scenario, traces: options.follows, in: file)
     var report: RunReport?
     func show(_ run: Run) {
       output.headline(run.headline(for: report?.findings ?? run.violations, in: scenario))
-      let view = ReplicaView(
-        book: recorder.book ?? ReplicaBook(), instant: run.cluster.now,
-        inside: (run.cluster, scenario))
-      view.show(options.replica, digest: run.cluster.statistics.digest.hex, to: output)
+      ReplicaView(cluster: run.cluster, scenario: scenario).show(options.replica, to: output)
     }
     if let instant = options.instant {
       run.advance(scenario, until: instant) { recorder.record($0, nil) }
@@ -124,29 +117,5 @@ extension ReplayCommand.Options {
       throw Diagnostic(
         "--until \(end) isn't after --at \(instant)", remedy: "give a later instant")
     }
-  }
-
-  fileprivate func show(eventsIn file: String, _ output: Output, _ study: any Study) throws {
-    guard events == nil else {
-      throw Diagnostic(
-        "--events needs a scenario, and \(file.quotedPath) already contains events",
-        remedy: "give a scenario")
-    }
-    guard !follows else {
-      throw Diagnostic("--follow needs a scenario", remedy: "use witan events timeline", in: file)
-    }
-    guard try !EventsQuery.isOfReplicas(file) else {
-      try EventsQuery.printVerdict(in: file, output)
-      return try EventReplay(path: file, output: output, machine: replica, instant: instant).show()
-    }
-    guard let replica else {
-      throw Diagnostic(
-        "it contains events of validators, which are shown one at a time",
-        remedy: "give --replica N, or use witan events", in: file)
-    }
-    var options = EventsOptions()
-    options.validator = UInt32(clamping: replica)
-    options.instant = instant
-    try study.printView(EventsQuery(file: file, options: options, output: output, study: study))
   }
 }

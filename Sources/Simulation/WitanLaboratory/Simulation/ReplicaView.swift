@@ -4,121 +4,114 @@ import WitanProgram
 import WitanSimulation
 import WitanText
 
-/// The state of replicas at one instant, according to recorded events, and to the replicas
-/// themselves if the run is available.
+/// The present state of a cluster's replicas.
 struct ReplicaView {
-  let book: ReplicaBook
-  let instant: Micros
-  var inside: (cluster: Cluster, scenario: Scenario)?
+  let cluster: Cluster
+  let scenario: Scenario
+
+  private var machines: [Int] { Array(0..<cluster.machineCount) }
 
   /// Prints one replica, or a table of all.
-  func show(_ machine: Int?, digest: String? = nil, to output: Output) {
-    output.line(output.paint("At \(Human.time(instant)):", .strong))
+  func show(_ machine: Int?, to output: Output) {
+    output.line(output.paint("At \(Human.time(cluster.now)):", .strong))
     if let machine {
-      output.table(facts(of: NodeID(machine)).table)
-      if let snapshot = book[NodeID(machine)] { printSlots(of: snapshot, to: output) }
+      output.table(facts(of: machine).table)
+      printSlots(of: cluster.replica(at: machine), to: output)
     } else {
       output.table(overview)
     }
-    let shown = machine.map { [NodeID($0)] } ?? book.roster.machines
+    let shown = machine.map { [$0] } ?? machines
     output.record([
-      "virtualMillis": .millis(instant), "digest": .optional(digest, JSON.string),
+      "virtualMillis": .millis(cluster.now), "digest": .string(cluster.statistics.digest.hex),
       "replicas": .array(shown.map { facts(of: $0).json }),
     ])
   }
 
   private var overview: TextTable {
-    var columns: [TextTable.Column] = [
+    var table = TextTable([
       .init("replica"), .init(""), .init("view", .right), .init("leader"),
       .init("executed", .right), .init("stable", .right), .init("waiting", .right),
-    ]
-    if inside != nil { columns.append(.init("time-out", .right)) }
-    var table = TextTable(columns + [.init("in progress")])
-    for machine in book.roster.machines {
-      guard let snapshot = book[machine] else { continue }
-      let status = status(of: machine, snapshot)
-      let open = snapshot.slots.filter { $0.slot.stage != .executed }
-      let shown = open.prefix(3).map { "#\($0.sequence) \($0.slot.stage.rawValue)" }
+      .init("time-out", .right), .init("in progress"),
+    ])
+    for machine in machines {
+      let replica = cluster.replica(at: machine)
+      let status = status(of: machine)
+      let open = replica.slotProgress.filter { $0.stage != .executed }
+      let shown = open.prefix(3).map { "#\($0.sequence) \($0.stage)" }
       let more = open.count > 3 ? ["\(open.count - 3) more"] : []
-      var row: [TextTable.Cell] = [
-        .init(book.roster.label(of: machine), .hue(Int(machine.rawValue))),
-        .init(status.text, status.style),
-        .init("\(snapshot.view)\(snapshot.isActive ? "" : " (changing)")"),
-        .init(leader(at: machine)), .init("\(snapshot.executed)"), .init("\(snapshot.stable)"),
-        .init("\(snapshot.waiting)"),
+      let row: [TextTable.Cell] = [
+        .init(cluster.label(of: machine), .hue(machine)), .init(status.text, status.style),
+        .init("\(replica.view)\(replica.phase == .active ? "" : " (changing)")"),
+        .init("\(replica.currentLeader)"), .init("\(replica.executed)"),
+        .init("\(replica.stableSequence)"), .init("\(cluster.waitingRequests(at: machine))"),
+        .init(Human.time(replica.viewTimeout)), .init((shown + more).joined(separator: ", ")),
       ]
-      if let replica = replica(at: machine) { row.append(.init(Human.time(replica.viewTimeout))) }
-      table.append(row + [.init((shown + more).joined(separator: ", "))])
+      table.append(row)
     }
     return table
   }
 
-  private func facts(of machine: NodeID) -> [Fact] {
-    guard let snapshot = book[machine] else { return [] }
-    let label = book.roster.label(of: machine)
-    let status = status(of: machine, snapshot)
-    let replica = replica(at: machine)
-    let block = replica?.lastBlock.hex ?? snapshot.block?.digits
-    let state =
-      inside?.cluster.stateRoots[Int(machine.rawValue)].hex ?? snapshot.state?.root.digits
-    // Events contain the state only at checkpoints.
-    let stateSuffix = inside == nil ? snapshot.state.map { " after #\($0.sequence)" } ?? "" : ""
-    let unreachable = unreachable(from: machine, snapshot)
-    let convicted = snapshot.convicted.sorted().map { "\($0)" }
-    let blockText = block.map { ", block \($0.prefix(8))" } ?? ""
+  private func facts(of machine: Int) -> [Fact] {
+    let replica = cluster.replica(at: machine)
+    let label = cluster.label(of: machine)
+    let status = status(of: machine)
+    let isActive = replica.phase == .active
+    let block = replica.lastBlock.hex
+    let state = cluster.stateRoots[machine].hex
+    let stable = replica.stableSequence
+    let waiting = cluster.waitingRequests(at: machine)
+    let unreachable = unreachable(from: machine)
+    let convicted = Set(replica.gatheredEvidence.map(\.culprit)).sorted().map { "\($0)" }
     return [
       Fact(
         "replica", .string(label), "replica",
         label + (status.text.isEmpty ? "" : ", \(status.text)"), status.style),
-      Fact("machine", .count(machine.rawValue)),
-      Fact("standing", .string(snapshot.standing.rawValue)),
-      Fact("adversaries", .strings(roles(of: snapshot.name))),
-      Fact("byzantine", .bool(book.roster.isByzantine(machine))),
-      Fact("epoch", .unsigned(snapshot.epoch.rawValue)),
+      Fact("machine", .count(machine)),
+      Fact("standing", .string(cluster.standing(of: machine).rawValue)),
+      Fact("adversaries", .strings(scenario.roles(of: cluster.name(of: machine)))),
+      Fact("byzantine", .bool(cluster.corrupted.contains(machine))),
+      Fact("epoch", .unsigned(replica.epoch.rawValue)),
       Fact(
-        "view", .unsigned(snapshot.view.rawValue), "view",
-        "\(snapshot.view) of epoch \(snapshot.epoch), \(snapshot.isActive ? "active" : "waiting for new-view")"
+        "view", .unsigned(replica.view.rawValue), "view",
+        "\(replica.view) of epoch \(replica.epoch), \(isActive ? "active" : "waiting for new-view")"
       ),
-      Fact("phase", .string(snapshot.isActive ? "active" : "changingView")),
-      Fact("leader", .string(leader(at: machine)), "leader"),
+      Fact("phase", .string(isActive ? "active" : "changingView")),
+      Fact("leader", .string("\(replica.currentLeader)"), "leader"),
       Fact(
-        "executed", .unsigned(snapshot.executed.rawValue), "executed",
-        snapshot.executed == 0 ? "nothing" : "#\(snapshot.executed)\(blockText)"),
-      Fact("block", .optional(block, JSON.string)),
+        "executed", .unsigned(replica.executed.rawValue), "executed",
+        replica.executed == 0 ? "nothing" : "#\(replica.executed), block \(block.prefix(8))"),
+      Fact("block", .string(block)),
+      Fact("stateRoot", .string(state), "state", String(state.prefix(8))),
       Fact(
-        "stateRoot", .optional(state, JSON.string), state == nil ? nil : "state",
-        "\(state?.prefix(8) ?? "")\(stateSuffix)"),
+        "stable", .unsigned(stable.rawValue), "stable", stable == 0 ? "the genesis" : "#\(stable)"),
+      .text("window", "#\(stable.next) to #\(stable.advanced(by: replica.parameters.window))"),
+      Fact("waiting", .count(waiting), "waiting", waiting.counted("request")),
       Fact(
-        "stable", .unsigned(snapshot.stable.rawValue), "stable",
-        snapshot.stable == 0 ? "the genesis" : "#\(snapshot.stable)"),
-      .text("window", "#\(snapshot.stable.next) to #\(snapshot.stable.advanced(by: book.window))"),
-      Fact("waiting", .unsigned(snapshot.waiting), "waiting", snapshot.waiting.counted("request")),
-      Fact(
-        "viewTimeoutMillis", .optional(replica) { .millis($0.viewTimeout) },
-        replica == nil ? nil : "time-out", replica.map { Human.time($0.viewTimeout) }),
+        "viewTimeoutMillis", .millis(replica.viewTimeout), "time-out",
+        Human.time(replica.viewTimeout)),
       Fact(
         "convicted", .strings(convicted), convicted.isEmpty ? nil : "convicted",
         convicted.joined(separator: ", ")),
       Fact(
         "outOfReach", .strings(unreachable), unreachable.isEmpty ? nil : "unreachable",
         unreachable.joined(separator: ", "), .doubtful),
-      Fact("slots", .array(snapshot.slots.map(json))),
+      Fact("slots", .array(replica.slotProgress.map(json))),
     ]
   }
 
-  private func printSlots(of snapshot: ReplicaSnapshot, to output: Output) {
+  private func printSlots(of replica: Replica, to output: Output) {
     var table = TextTable([
       .init("sequence", .right), .init("state"), .init("block"), .init("prepares"),
       .init("commits"), .init("locked in view", .right),
     ])
-    let slots = snapshot.slots
-    let executed = slots.prefix { $0.slot.stage == .executed }.count
-    for (sequence, slot) in slots.dropFirst(max(0, executed - 3)) {
+    let slots = replica.slotProgress
+    let executed = slots.prefix { $0.stage == .executed }.count
+    for slot in slots.dropFirst(max(0, executed - 3)) {
       table.append(
-        .init("#\(sequence)", .strong), .init(slot.stage.rawValue, slot.stage.style),
-        .init(slot.block.map { String($0.digits.prefix(8)) } ?? ""),
-        .init(text(of: slot.prepares, in: snapshot.epoch)),
-        .init(text(of: slot.commits, in: snapshot.epoch)),
+        .init("#\(slot.sequence)", .strong), .init(slot.stage.rawValue, slot.stage.style),
+        .init(slot.block.map { String($0.hex.prefix(8)) } ?? ""),
+        .init(text(of: slot.prepares, among: replica.currentMembers)),
+        .init(text(of: slot.commits, among: replica.currentMembers)),
         .init(slot.lockedIn.map { "\($0)" } ?? ""))
     }
     guard !table.rows.isEmpty else { return }
@@ -127,43 +120,32 @@ struct ReplicaView {
     output.table(table)
   }
 
-  private func json(_ sequence: SequenceNumber, _ slot: ReplicaSlot) -> JSON {
+  private func json(_ slot: SlotProgress) -> JSON {
     [
-      "sequence": .unsigned(sequence.rawValue), "state": .string(slot.stage.rawValue),
-      "block": .optional(slot.block) { .string($0.digits) },
+      "sequence": .unsigned(slot.sequence.rawValue), "state": .string(slot.stage.rawValue),
+      "block": .optional(slot.block) { .string($0.hex) },
       "prepares": .array(slot.prepares.map { .count($0.rawValue) }),
       "commits": .array(slot.commits.map { .count($0.rawValue) }),
       "lockedInView": .optional(slot.lockedIn) { .unsigned($0.rawValue) },
     ]
   }
 
-  private func replica(at machine: NodeID) -> Replica? {
-    inside.map { $0.cluster.replica(at: Int(machine.rawValue)) }
-  }
-
-  private func leader(at machine: NodeID) -> String {
-    book.leader(at: machine).map { "\($0)" } ?? "?"
-  }
-
-  private func roles(of name: ReplicaID) -> [String] { inside?.scenario.roles(of: name) ?? [] }
-
-  /// The machines that are down, or that a partition separates from this one.
-  private func unreachable(from machine: NodeID, _ snapshot: ReplicaSnapshot) -> [String] {
-    book.roster.machines.compactMap { other in
-      guard other != machine, let its = book[other] else { return nil }
-      let isDown = its.standing == .down
-      let label = book.roster.label(of: other)
-      return isDown ? "\(label) (down)" : its.part != snapshot.part ? label : nil
+  /// The machines that are down, or whose link to this one is cut in either direction.
+  private func unreachable(from machine: Int) -> [String] {
+    machines.filter { $0 != machine }.compactMap { other in
+      let label = cluster.label(of: other)
+      if cluster.standing(of: other) == .down { return "\(label) (down)" }
+      let isConnected =
+        cluster.carries(from: machine, to: other) && cluster.carries(from: other, to: machine)
+      return isConnected ? nil : label
     }
   }
 
-  private func status(of machine: NodeID, _ snapshot: ReplicaSnapshot) -> (
-    text: String, style: TextStyle?
-  ) {
-    switch snapshot.standing {
+  private func status(of machine: Int) -> (text: String, style: TextStyle?) {
+    switch cluster.standing(of: machine) {
     case .running:
-      guard book.roster.isByzantine(machine) else { return ("", nil) }
-      let roles = roles(of: snapshot.name)
+      guard cluster.corrupted.contains(machine) else { return ("", nil) }
+      let roles = scenario.roles(of: cluster.name(of: machine))
       return (roles.isEmpty ? "Byzantine" : roles.joined(separator: ", "), .doubtful)
     case .halted: return ("halted", .doubtful)
     case .down: return ("down", .bad)
@@ -171,15 +153,15 @@ struct ReplicaView {
   }
 
   /// The voters, and their share of a quorum: `2 of 3: r0 r2`.
-  private func text(of voters: [ReplicaID], in epoch: Epoch) -> String {
+  private func text(of voters: [ReplicaID], among members: Membership) -> String {
     let names = voters.count > 8 || voters.isEmpty ? "" : ":" + voters.map { " \($0)" }.joined()
-    guard let seating = book.seating(of: epoch) else { return "\(voters.count)\(names)" }
-    let votes = book.votes(seating.power(of: voters))
-    return "\(votes) of \(book.votes(seating.neededPower))\(names)"
+    let votes = cluster.weight(of: members.power(of: voters))
+    let needed = members.quorum.leastSum(of: members.members.map(\.power))
+    return "\(votes) of \(cluster.weight(of: needed))\(names)"
   }
 }
 
-extension ReplicaSlot.Stage {
+extension SlotProgress.Stage {
   fileprivate var style: TextStyle? {
     switch self {
     case .open, .executed: .faint

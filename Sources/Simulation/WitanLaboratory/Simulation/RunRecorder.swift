@@ -3,31 +3,26 @@ import WitanEvents
 import WitanProgram
 import WitanSimulation
 
-/// Turns the observations of a run into events for a file, a trace and a replica book.
+/// Turns the observations of a run into events for a file and a trace.
 struct RunRecorder {
-  /// For the trace and the book. The cluster records the events of a file itself, which is faster.
+  /// For the trace. The cluster records the events of a file itself, which is faster.
   private var recorder: ClusterRecorder?
   private let scenario: Scenario
   private var trace: Trace?
-  private(set) var book: ReplicaBook?
   private let file: EventWriter?
 
   /// Starts to record a run in which nothing has happened yet.
   init(
-    of run: inout Run, _ scenario: Scenario, traces: Bool = false, keepsBook: Bool = false,
-    in file: EventWriter? = nil
+    of run: inout Run, _ scenario: Scenario, traces: Bool = false, in file: EventWriter? = nil
   ) {
     self.file = file
     self.scenario = scenario
     if file != nil { run.cluster.record() }
-    guard traces || keepsBook else { return }
+    guard traces else { return }
     run.cluster.watch.formUnion(ClusterRecorder.watch)
     recorder = ClusterRecorder(of: run.cluster)
-    if traces {
-      let roles = scenario.adversaries.map(\.description).joined(separator: "; ")
-      trace = Trace(clients: scenario.clients, adversaries: roles.isEmpty ? nil : roles)
-    }
-    if keepsBook { book = ReplicaBook() }
+    let roles = scenario.adversaries.map(\.description).joined(separator: "; ")
+    trace = Trace(clients: scenario.clients, adversaries: roles.isEmpty ? nil : roles)
     distribute()
   }
 
@@ -58,7 +53,6 @@ struct RunRecorder {
   private mutating func distribute(_ remarks: [Int: Trace.Remark] = [:], _ output: Output? = nil) {
     let events = recorder?.events ?? []
     trace?.record(events[...], remarks: remarks, output)
-    if book != nil { for event in events { book?.record(event) } }
     recorder?.removeAll()
   }
 }

@@ -56,7 +56,6 @@ struct RunReport {
     let cluster = run.cluster
     let statistics = cluster.statistics
     let adversaries = scenario.adversaries.grouped(by: \.adversary).map(\.name)
-    let (online, informed) = cluster.listening(run.decided)
     return [
       Fact("seed", .unsigned(scenario.seed)),
       Fact("replicas", .count(scenario.replicas), "replicas", replicas),
@@ -87,14 +86,6 @@ struct RunReport {
             return .init(key: kind.name, value: counts)
           })),
     ] + timing + [
-      Fact(
-        "gossiped", .unsigned(cluster.gossiped), scenario.listeners > 0 ? "gossip" : nil,
-        "\(Human.count(cluster.gossiped)) messages forwarded"),
-      Fact(
-        "listeners", .count(scenario.listeners), scenario.listeners > 0 ? "listeners" : nil,
-        "\(Human.count(online)) of \(Human.count(scenario.listeners)) online, "
-          + "\(Human.count(informed)) have block \(run.decided)"),
-      Fact("listening", .count(informed)),
       Fact(
         "followers", .count(scenario.followers), scenario.followers > 0 ? "followers" : nil,
         "\(Human.count(scenario.followers)), which have executed block \(cluster.followedByAll ?? 0) so far"

@@ -47,6 +47,15 @@ public enum Adversaries {
     case half
   }
 
+  // The names of the adversaries that scenarios treat specially.
+  package static let flooder = "flooding-peer"
+  package static let windowFiller = "unlinked-proposals"
+  package static let epochChurner = "epoch-churn"
+  package static let formerMember = "former-member"
+  package static let twin = "twins"
+  package static let replayer = "stale-replays"
+  package static let liar = "liar"
+
   public static func named(_ name: String) -> Behaviour? { all.first { $0.name == name } }
 
   /// Adversaries that omit, then those that equivocate, forge, and flood.
@@ -79,10 +88,10 @@ public enum Adversaries {
     Behaviour(
       "censoring-leader", "Never proposes requests of every second client.", tactic: .censor),
     Behaviour(
-      EpochChurner.name, "Censors, and changes its voting power to end each epoch early.",
+      epochChurner, "Censors, and changes its voting power to end each epoch early.",
       EpochChurner()),
     Behaviour(
-      WindowFiller.name, "Fills the window with large proposals that follow a missing one.",
+      windowFiller, "Fills the window with large proposals that follow a missing one.",
       WindowFiller()),
     Behaviour(
       "equivocating-leader",
@@ -93,35 +102,32 @@ public enum Adversaries {
       "Votes for two blocks at every sequence number: those of an equivocating leader, or one that it makes up.",
       DoubleVoter()),
     Behaviour(
-      Twin.name, "Runs two replicas with one key; each talks to one half of the others.", Twin()),
+      twin, "Runs two replicas with one key; each talks to one half of the others.", Twin()),
     Behaviour(
       "invalid-blocks",
       "Proposes blocks that the application or the protocol rejects.", InvalidProposer()),
     Behaviour("wrong-verdicts", "Rejects valid blocks and votes for invalid ones.", WrongJudge()),
     Behaviour(
-      Liar.name, "Changes any field of any message, reply, answer or call, and signs the result.",
+      liar, "Changes any field of any message, reply, answer or call, and signs the result.",
       tactic: .forge(.all)),
     Behaviour(
-      "false-new-views",
-      "Opens views with blocks dropped or replaced, with old view-changes, or without leading them.",
-      InvalidNewViewLeader()),
-
-    Behaviour(Replayer.name, "Replays old messages of any replica.", Replayer()),
+      "false-new-views", "Changes any field of new-views and view-changes, and signs the result.",
+      tactic: .forge([.newView, .viewChange])),
     Behaviour(
-      Repeater.name,
-      "Repeats requests and answers of other members until replicas stop helping those members.",
-      Repeater()),
+      "rival-proposals", "Opens a view, and also proposes a rival of a block that the view keeps.",
+      RivalProposer()),
+    Behaviour(replayer, "Replays old messages of any replica.", Replayer()),
+    Behaviour(
+      "repeater", "Repeats the queries of other members, as if those flooded their peers.",
+      tactic: .replay(
+        .oldest, [.status, .fetchBlock, .fetchState, .fetchViewChanges], every: .milliseconds(50))),
     Behaviour(
       "view-change-storm",
-      "Asks for view after view, near and far, and omits the blocks that it has prepared.",
-      ViewChangeStorm()),
-    Behaviour(Flooder.name, "Sends more messages of every kind than its peers need.", Flooder()),
+      "Keeps asking for the next view, and omits the blocks that it has prepared.",
+      tactic: .invent([.viewChange], every: .milliseconds(50))),
+    Behaviour(flooder, "Sends more messages of every kind than its peers need.", Flooder()),
     Behaviour(
-      FalseNeighbour.name,
-      "Forges the addresses of other nodes, and changes or drops what it should relay over gossip.",
-      FalseNeighbour()),
-    Behaviour(
-      FormerMember.name,
+      formerMember,
       "Follows the protocol while it is a member; afterwards certifies false states with its old key.",
       FormerMember()),
   ]

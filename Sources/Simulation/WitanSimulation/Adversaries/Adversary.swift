@@ -25,8 +25,6 @@ public protocol Adversary: Sendable {
   mutating func wake(_ context: inout AdversaryContext)
   /// Whether its machine counts as faulty. An adversary may follow the protocol at first.
   var isFaulty: Bool { get }
-  /// When its machine misbehaves as a gossip neighbour; nil is never.
-  var gossipTrigger: Trigger? { get }
 }
 
 extension Adversary {
@@ -56,8 +54,6 @@ extension Adversary {
   public mutating func wake(_ context: inout AdversaryContext) {}
 
   public var isFaulty: Bool { true }
-
-  public var gossipTrigger: Trigger? { nil }
 }
 
 /// The receivers of an adversary's message.

@@ -17,7 +17,7 @@ public struct AdversaryRole: Hashable, Sendable {
   /// The name of one of ``Adversaries/all`` or of ``custom``, or the verb of ``tactic``.
   public var adversary: String
   /// The tactic, if the statement is a rule and names no adversary.
-  public internal(set) var tactic: Tactic?
+  public package(set) var tactic: Tactic?
   /// The adversary of that name, if it isn't in the library.
   public var custom: Adversaries.Behaviour?
   /// The machines that it controls.
@@ -59,7 +59,9 @@ public struct AdversaryRole: Hashable, Sendable {
   }
 
   /// Whether its machines are correct while they are members.
-  var isOfFormerMembers: Bool { adversary == FormerMember.name || trigger.phase == .retired }
+  package var isOfFormerMembers: Bool {
+    adversary == Adversaries.formerMember || trigger.phase == .retired
+  }
 }
 
 /// When an adversary misbehaves: while all of these conditions hold.

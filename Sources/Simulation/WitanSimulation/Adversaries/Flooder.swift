@@ -5,7 +5,6 @@ import WitanDraw
 /// proposals for views that it will lead, some of maximum size, queries, unsolicited answers, and
 /// requests.
 struct Flooder: Adversary {
-  static let name = "flooding-peer"
   private static let period: Micros = .milliseconds(10)
   private static let atOnce = 16
   private var number: UInt64 = 0

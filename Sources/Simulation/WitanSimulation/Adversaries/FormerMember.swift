@@ -7,7 +7,6 @@ import Witan
 /// an earlier epoch, for example because it lost its disk, gets the answer that nothing was
 /// executed.
 struct FormerMember: Adversary {
-  static let name = "former-member"
   private static let period: Micros = .milliseconds(200)
 
   private var retirement = Retirement()

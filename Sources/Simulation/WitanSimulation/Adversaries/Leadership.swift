@@ -105,7 +105,6 @@ struct WrongJudge: Adversary {
 /// Withholds the first proposal of its view, and fills the rest of the window with blocks of tiny
 /// operations. They can't be linked, so that no replica validates them.
 struct WindowFiller: Adversary {
-  static let name = "unlinked-proposals"
   /// Larger blocks take too long to simulate.
   private static let byteLimit: UInt32 = 1 << 14
 
@@ -138,7 +137,6 @@ struct WindowFiller: Adversary {
 /// Censors, and ends each epoch as early as possible by changing its own voting power: a new epoch
 /// begins a new turn.
 struct EpochChurner: Adversary {
-  static let name = "epoch-churn"
   /// All powers are multiplied by this once, so that a change by one stays within the fault bound.
   private static let scale: UInt64 = 1 << 24
 

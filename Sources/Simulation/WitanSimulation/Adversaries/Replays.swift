@@ -7,7 +7,6 @@ import WitanDraw
 /// It asks until one runs at the first possible sequence number, and proposes that request again at
 /// its last valid one, when its session may be evicted.
 struct Replayer: Adversary {
-  static let name = "stale-replays"
   private static let period: Micros = .milliseconds(100)
   private static let atOnce = 8
   /// Longer sessions outlast a run.

@@ -19,9 +19,6 @@ struct Triggered<Inner: Adversary>: Adversary {
 
   var isFaulty: Bool { trigger.phase == .retired ? retirement.hasLeft : inner.isFaulty }
 
-  /// Only time and probability matter: gossip has no views and sequence numbers.
-  var gossipTrigger: Trigger? { inner.gossipTrigger == nil ? nil : trigger }
-
   mutating func begin(_ context: inout AdversaryContext) {
     context.victims = role.victims
     inner.begin(&context)

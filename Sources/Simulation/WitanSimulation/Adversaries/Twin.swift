@@ -5,8 +5,6 @@ import Witan
 /// later half, and each to the matching machines of other twins. Each follows the protocol, and yet
 /// the two equivocate together (*Twins*, OPODIS '20).
 struct Twin: Adversary {
-  static let name = "twins"
-
   mutating func send(_ message: Message, to audience: Audience, _ context: inout AdversaryContext) {
     let strangers = strangers(in: context)
     context.pass(message, to: audience.outside(strangers))

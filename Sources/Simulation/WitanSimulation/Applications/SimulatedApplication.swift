@@ -50,9 +50,9 @@ public struct SimulatedApplication: Hashable, Sendable {
   public func hash(into hasher: inout Hasher) { hasher.combine(name) }
 
   /// Whether scenarios can use the commands of the store.
-  var isStore: Bool { workload is StoreWorkload }
+  package var isStore: Bool { workload is StoreWorkload }
 
-  var isBuiltIn: Bool { workload.isBuiltIn }
+  package var isBuiltIn: Bool { workload.isBuiltIn }
 }
 
 /// The applications and additional adversaries that scenarios can name.

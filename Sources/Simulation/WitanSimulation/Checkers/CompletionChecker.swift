@@ -31,9 +31,7 @@ public struct CompletionChecker: Checker {
   }
 
   private struct Client {
-    /// The latest requests, since several may be in flight.
-    var requests: [(request: Request, support: Support)] = []
-    /// The replies to the request that the last one was for.
+    var request: Request?
     var support: Support = []
     var reads: [Read] = []
     /// The last reply or answer, which any completion must follow from.
@@ -124,11 +122,10 @@ public struct CompletionChecker: Checker {
       clients[client].probe = clients[client].probe ?? probe.digest
       guard probe.digest == clients[client].earlierProbe else { break }
       return "repeats a probe of an earlier run, so that outdated replies would count"
-    case .asked(let request)
-    where request.number > 0 && !clients[client].requests.contains { $0.request == request }:
+    case .asked(let request) where request.number > 0 && request != clients[client].request:
       defer {
-        let kept = clients[client].requests.suffix(4 * Bounds.chainedRequests)
-        clients[client].requests = kept + [(request, [])]
+        clients[client].request = request
+        clients[client].support = []
       }
       return fault(inSigning: request, after: clients[client])
     case .queried(let query)
@@ -141,15 +138,9 @@ public struct CompletionChecker: Checker {
         epoch: reply.statement.epoch, sequence: reply.statement.sequence,
         outcome: reply.body.outcome)
       clients[client].last = (word, nil, false)
-      clients[client].support = []
-      guard
-        let index = clients[client].requests.firstIndex(where: {
-          $0.request.digest == reply.body.request
-        })
-      else { break }
+      guard reply.body.request == clients[client].request?.digest else { break }
       let member = author(reply.signer, sender)
-      clients[client].requests[index].support.append((member, word))
-      clients[client].support = clients[client].requests[index].support
+      clients[client].support.append((member, word))
     case .gotAnswer(let answer, let sender):
       let word = Word(
         epoch: answer.statement.epoch, sequence: answer.statement.sequence,
@@ -171,10 +162,7 @@ public struct CompletionChecker: Checker {
   }
 
   private func fault(inSigning request: Request, after client: Client) -> String? {
-    guard client.hasCalled,
-      let earlier = client.requests.last(where: { $0.request.number == request.number })?.request
-        ?? client.requests.last?.request, request.number <= earlier.number
-    else {
+    guard client.hasCalled, let earlier = client.request, request.number <= earlier.number else {
       return nil
     }
     let hasExpired = isSaid(to: client, byQuorum: false) {
@@ -190,14 +178,6 @@ public struct CompletionChecker: Checker {
     switch (result, client.last?.read?.query) {
     case (.success, let query?) where query.content == Governance.question:
       isSupported = isSaid(to: client, byQuorum: true) { $0.outcome == client.last?.word.outcome }
-    // The replies to a chained request may have come before the one that ends its predecessor.
-    case (.success(let outcome), nil) where outcome.requestReceipt?.request.isChained == true:
-      var earlier = client
-      earlier.support =
-        client.requests.first { $0.request == outcome.requestReceipt?.request }?.support ?? []
-      isSupported = isSaid(to: earlier, byQuorum: true) {
-        $0.outcome == outcome.requestReceipt?.outcome && $0.sequence == outcome.block
-      }
     case (.success(let outcome), let query):
       let isProved = client.last?.hasProof == true && query?.mode != .fast
       isSupported =

@@ -27,9 +27,6 @@ extension Cluster {
     machines[machine].coalition = coalition
     machines[machine].adversary = adversary
     recordCorruption()
-    if let trigger = adversary.gossipTrigger {
-      overlay?.misbehaveAsNeighbour(machine, when: trigger)
-    }
     act(at: machine) { $0.begin(&$1) }
   }
 
@@ -105,9 +102,7 @@ extension Cluster {
 
   /// The misbehaviour of a machine so far.
   public func misbehaviour(of machine: Int) -> MisbehaviourCounts {
-    var misbehaviour = machines[machine].misbehaviour
-    misbehaviour.fabricated += overlay?.gossipMisbehaviour(of: machine) ?? 0
-    return misbehaviour
+    machines[machine].misbehaviour
   }
 
   /// The counts of a machine's misbehaviour. Each increase is observed.

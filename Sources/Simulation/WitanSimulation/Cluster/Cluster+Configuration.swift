@@ -21,10 +21,6 @@ extension Cluster {
     public var conditions = Conditions()
     /// The protocol parameters.
     public var parameters = Parameters.withoutDelays
-    /// The gossip among machines and listeners; nil if there is none.
-    public var gossip: Gossip?
-    /// The number of light clients that receive the decisions over gossip.
-    public var listeners = 0
     /// The application of the replicas.
     public var application = SimulatedApplication.store
     /// The judge of the clients' claims.

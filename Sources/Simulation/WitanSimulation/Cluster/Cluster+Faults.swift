@@ -70,8 +70,21 @@ extension Cluster {
   mutating func mend(_ cause: Int?) {
     fabric.mend(cause)
     faultPlan.losses.removeAll { $0.cause == cause ?? $0.cause }
-    overlay?.release(on: &fabric)
     emitParts()
+  }
+
+  /// The times at which a test's own message arrives: none if it is lost, and two if it is
+  /// duplicated. A link that is clogged or damages the message loses it.
+  package mutating func arrivals(ofBytes size: Int, from sender: Int, to receiver: Int) -> [Micros]
+  {
+    let message = fabric.network.nextMessage(from: sender)
+    let fate = fabric.network.fate(of: message, from: sender, to: receiver, bytes: size, at: now)
+    return fate.flippedBit == nil ? [fate.arrival, fate.echo].compactMap(\.self) : []
+  }
+
+  /// Whether messages can get through from one node to another.
+  package func carries(from sender: Int, to receiver: Int) -> Bool {
+    fabric.network.carries(from: sender, to: receiver)
   }
 
   /// The cause of faults that aren't planned.
@@ -170,15 +183,12 @@ extension Cluster {
       case .delivery, .receipt, .verified: fabric.packets.settle(event.number)
       // Adversaries survive a crash.
       case .adversary: fabric.queue.schedule(ticket, at: fabric.now)
-      case .gossip, .relay, .acquaintance: overlay?.discard(event, on: fabric)
-      case .alarm, .clientAlarm, .brokenConnection, .clientTurn, .task, .turn, .planned, .heartbeat,
-        .publication, .discovery, .churn, .flood:
+      case .alarm, .clientAlarm, .brokenConnection, .clientTurn, .task, .turn, .planned, .flood:
         break
       }
     }
     machines[index].die()
     resetProcessor(at: index)
-    overlay?.leave(index, on: &fabric)
     for client in clients.indices {
       fabric.breakConnection(between: index, machines.count + client, at: fabric.now)
     }
@@ -220,7 +230,6 @@ extension Cluster {
       let root = machines[index].host.application.state.savedRoot
       fabric.emit(.seam, index, .restored(executed, root: root))
     }
-    overlay?.enter(index, on: &fabric)
     configureHost(at: index)
     perform(at: index)
     return nil

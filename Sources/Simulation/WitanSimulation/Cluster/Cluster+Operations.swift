@@ -205,9 +205,7 @@ extension Cluster {
       adjusting: { $0.epochLength = 0 }, saving: { pages.write([$0], deleting: []) })
     configuration.adversaryRoles = []
     configuration.twins = []
-    configuration.listeners = 0
     configuration.conditions = Conditions()
-    configuration.gossip = nil
     configuration.start = .genesis
     configuration.origin.height = 0
     configuration.origin.view = 0

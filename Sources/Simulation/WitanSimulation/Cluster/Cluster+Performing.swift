@@ -27,8 +27,7 @@ extension Cluster {
   @inline(__always)
   private mutating func prepare(_ index: Int) {
     let isObserved =
-      fabric.log.observed.contains(.reports) || configuration.listeners > 0
-      || machines[index].actionsLeft != nil
+      fabric.log.observed.contains(.reports) || machines[index].actionsLeft != nil
       || !machines[index].isHonest
     let isAsked =
       fabric.log.observed.contains(.seam) || hasCosts || machines[index].bug != nil
@@ -84,10 +83,6 @@ extension Cluster {
     if case .damaged = report, !machines[index].wasDamaged {
       fabric.emit(
         .reports, index, .lapsed("it lacks pages of its state, although its disk is intact"))
-    }
-    if configuration.listeners > 0 {
-      let host = machines[index].host
-      overlay?.follow(report, of: host, at: index, on: &fabric)
     }
   }
 

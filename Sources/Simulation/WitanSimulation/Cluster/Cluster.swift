@@ -1,7 +1,6 @@
 import Witan
 import WitanDraw
 import WitanEvents
-import WitanGossip
 
 /// A cluster of shipped replicas on a simulated network: one thread, virtual time, one seed.
 ///
@@ -13,16 +12,15 @@ import WitanGossip
 /// ```
 ///
 /// Nodes are numbered: machines first (one for each replica, then the second machines of twins),
-/// then clients, then listeners.
+/// then clients.
 ///
 /// The cluster passes each event to the part that owns its state: the `Fabric` (time, network and
-/// observations), the `Machines`, the `Clients`, the `FaultPlan`, the `Attackers` and the gossip
-/// `Overlay`.
+/// observations), the `Machines`, the `Clients`, the `FaultPlan` and the `Attackers`.
 public struct Cluster: Sendable {
   public let configuration: Configuration
   /// The genesis of its network.
   public let genesis: Genesis
-  let scheme: SignatureScheme
+  package let scheme: SignatureScheme
   /// The prices of work, and whether there are any: read with every message.
   let costs: Costs
   let hasCosts: Bool
@@ -38,8 +36,6 @@ public struct Cluster: Sendable {
   var administration: Administration
   var faultPlan: FaultPlan
   var attackers = Attackers()
-  /// Nil without gossip.
-  var overlay: Overlay?
   /// Nil unless the hosts are checked against the specification.
   var conformance: Conformance?
   /// Nil until a key is replaced.
@@ -84,12 +80,6 @@ public struct Cluster: Sendable {
     faultPlan = FaultPlan(draw: draw)
 
     for name in names { try addMachine(with: replicas[name], on: disk) }
-    if let gossip = configuration.gossip {
-      overlay = try Overlay(
-        gossip, of: genesis, scheme: scheme,
-        signers: machines.map(\.signer) + keys(configuration.listeners),
-        asleep: configuration.asleep, draw: draw, on: &fabric)
-    }
     cast(configuration.adversaryRoles)
     if configuration.isChecked { beginConformance() }
     for index in machines.indices where machines[index].isUp { perform(at: index) }
@@ -143,8 +133,8 @@ public struct Cluster: Sendable {
   /// The replicas with two machines: those of the configuration, and those with the twins
   /// adversary.
   private static func twins(_ configuration: Configuration) -> [Int] {
-    let cast = configuration.adversaryRoles.filter { $0.adversary == Twin.name }.flatMap(\.machines)
-    return Array(NodeSet(configuration.twins.map { Int($0.rawValue) } + cast))
+    let roles = configuration.adversaryRoles.filter { $0.adversary == Adversaries.twin }
+    return Array(NodeSet(configuration.twins.map { Int($0.rawValue) } + roles.flatMap(\.machines)))
   }
 
   /// The keys of the replicas, the clients, and of requests without a session.
@@ -295,12 +285,6 @@ public struct Cluster: Sendable {
     case .adversary: wakeAdversary(event)
     case .planned: changeFault(event)
     case .flood: continueFlood(event)
-    case .gossip, .heartbeat, .relay, .acquaintance, .discovery, .churn:
-      if !isPaused(event.node, for: event) { overlay?.handle(event, on: &fabric) }
-    case .publication:
-      guard isAwake(event.node, for: event), machines[event.node].isHonest else { break }
-      let host = machines[event.node].host
-      overlay?.publishDecision(event, of: host, on: &fabric)
     case .verified: endVerifying(event)
     }
     return true

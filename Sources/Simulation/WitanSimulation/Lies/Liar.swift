@@ -12,8 +12,6 @@ import WitanDraw
 /// three forms of lie: single ones just before the truth, a habit that replaces each message of a
 /// kind, and unprompted ones.
 struct Liar: Adversary {
-  static let name = "liar"
-
   private let kinds: MessageKinds
   private var hearsay = Hearsay()
   /// The number of messages that the replica has sent, by their `Sort`.

@@ -29,7 +29,7 @@ struct Fabric: Sendable {
     homes = Array(repeating: [], count: configuration.names)
     for (machine, name) in names.enumerated() { homes[Int(name.rawValue)].append(machine) }
     network = Network(
-      nodes: names.count + configuration.clients + configuration.listeners,
+      nodes: names.count + configuration.clients,
       conditions: configuration.conditions, draw: draw)
     log = ObservationLog(watching: configuration.watch, isDigested: configuration.keepsLog)
     countsTraffic = configuration.keepsLog

@@ -64,9 +64,14 @@ extension Run {
   /// After operators' mistakes, demands that a successor network keeps each block that a correct
   /// machine still has, and serves all clients. It starts from copies of the disks.
   private mutating func expectRecovery() {
-    guard cluster.faultPlan.faults.contains(where: { [.mistake, .bug].contains($0.feature) }),
-      cluster.machines.allSatisfy({ $0.trusted == nil })
-    else { return }
+    let hasMistake = cluster.faultPlan.faults.contains {
+      switch $0.effect {
+      case .operate(.install, _): false
+      case .operate: true
+      default: false
+      }
+    }
+    guard hasMistake, cluster.machines.allSatisfy({ $0.trusted == nil }) else { return }
     do {
       if let fault = try recoveryFault() {
         oracle.recordStall("a recovery \(fault)", at: cluster.now)

@@ -29,7 +29,7 @@ extension Run {
     load.largeValueSize = scenario.largeValues.map { Int($0) }
     load.clientTimeout = scenario.clientTimeout
     // The session of a client without pauses never expires.
-    if scenario.features.contains(.shortMemory) { load.rest = scenario.horizon }
+    if scenario.horizon < Scenario().horizon { load.rest = scenario.horizon }
     try self.init(configuration, blocks: scenario.blocks, load: load, isChecked: isChecked)
     cluster.plan(scenario.faults)
   }

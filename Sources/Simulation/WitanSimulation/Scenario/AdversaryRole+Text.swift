@@ -61,7 +61,7 @@ extension AdversaryRole: CustomStringConvertible {
       try words.expect("sequence")
       let range = try words.range("a sequence")
       trigger.sequences = SequenceNumber(range.lowerBound)...SequenceNumber(range.upperBound)
-    } else if adversary == Twin.name, words.peek == "corrupted" {
+    } else if adversary == Adversaries.twin, words.peek == "corrupted" {
       throw words.error("twins are faulty from the start", remedy: "choose another adversary")
     } else if words.take("corrupted") {
       try words.expect("at")

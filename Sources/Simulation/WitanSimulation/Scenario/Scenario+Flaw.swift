@@ -1,5 +1,4 @@
 import Witan
-import WitanGossip
 import WitanText
 
 /// Contradictions between the statements of a scenario.
@@ -12,17 +11,16 @@ extension Scenario {
       return Diagnostic(
         ["weights"], "there \(verb) \(count) for \(replicas) replicas", remedy: "give one for each")
     }
-    if let flaw = gossipFlaw { return flaw }
     if judge == .real && application.isStore || judge != .none && !application.isBuiltIn {
       return Diagnostic(
         ["judge", "application"], "the \(application.name) application has no claims",
         remedy: "choose a built-in application with claims, or judge none")
     }
-    if origin.height > 0 || origin.time > 0, !application.isStore || listeners > 0 {
+    if origin.height > 0 || origin.time > 0, !application.isStore {
       return Diagnostic(
         ["first-height", "first-time"],
-        "only a store without listeners can begin at a later height or time",
-        remedy: "leave out the application and the listeners")
+        "only a store can begin at a later height or time",
+        remedy: "leave out the application")
     }
     if costs == .free, cores != Scenario().cores {
       return Diagnostic(["cores", "costs"], "cores requires costs", remedy: "set costs measured")
@@ -57,23 +55,6 @@ extension Scenario {
     case .parameter(.batchDelay): ["batch-delay", "view-timeout"]
     default: settings
     }
-  }
-
-  private var gossipFlaw: Diagnostic? {
-    guard listeners > 0 else {
-      let plain = Scenario()
-      return Self.gossipOnly.first { $0.write(self) != $0.write(plain) }.map { setting in
-        Diagnostic(
-          [setting.name, "listeners"], "\(setting.name) requires listeners",
-          remedy: "set listeners 10")
-      }
-    }
-    do throws(InvalidGossipParameters) { try gossip.parameters.check() } catch {
-      return Diagnostic(
-        ["mesh", "heartbeat"], "the mesh is invalid",
-        remedy: error.description)
-    }
-    return nil
   }
 
   private static func missing(

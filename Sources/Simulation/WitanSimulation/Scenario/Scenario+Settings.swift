@@ -17,9 +17,9 @@ extension Scenario {
   }
 
   /// The settings with the default catalogue. They can write and copy any scenario.
-  static let plainSettings: [Setting<Scenario>] =
+  package static let plainSettings: [Setting<Scenario>] =
     .group("Cluster", cluster) + .group("Load", load) + .group("Network", network)
-    + .group("Gossip", gossip) + .group("Protocol", protocolSettings) + .group("Run", run)
+    + .group("Protocol", protocolSettings) + .group("Run", run)
 
   private static let cluster: [Setting<Scenario>] = [
     Setting("replicas", \.replicas, .integer(1...4_096), "number of replicas"),
@@ -97,29 +97,6 @@ extension Scenario {
       "gst", \.stabilisation, .duration(),
       "time at which the network becomes synchronous; default: 0s"),
     Setting("bound", \.bound, .duration(), "maximum latency from then on"),
-  ]
-
-  private static let gossip: [Setting<Scenario>] =
-    [
-      Setting(
-        "listeners", \.listeners, .integer(0...100_000),
-        "light clients that get the decisions over gossip")
-    ]
-    + gossipOnly
-
-  /// The settings that have no effect without listeners.
-  static let gossipOnly: [Setting<Scenario>] = [
-    Setting("mesh", \.mesh, .mesh, "mesh sizes: D, D_low, D_high and D_lazy"),
-    Setting("heartbeat", \.heartbeat, .duration(), "interval of mesh maintenance"),
-    Setting("nat", \.nat, .probability, "probability that a node can't be dialled"),
-    Setting(
-      "symmetric", \.symmetric, .probability,
-      "probability that such a node can't be reached by hole punching either"),
-    Setting(
-      "bootstrap", \.bootstrap, .integer(0...1_000),
-      "nodes that all others know at the start, to discover the rest; 0: no discovery"),
-    Setting("stay", \.stay, .distribution, "time that listeners stay online, if they leave at all"),
-    Setting("absence", \.absence, .distribution, "time that they are offline in between"),
   ]
 
   private static let protocolSettings: [Setting<Scenario>] = [

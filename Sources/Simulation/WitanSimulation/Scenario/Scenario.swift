@@ -81,12 +81,6 @@ public struct Scenario: Hashable, Sendable {
   public var stabilisation: Micros?
   /// The maximum latency from then on.
   public var bound = Micros.seconds(1)
-  /// The share of nodes that can't be dialled. Requires listeners.
-  public var nat = 0.0
-  /// The share of those that can't be reached by hole punching either.
-  public var symmetric = 0.25
-  /// The number of light clients that get the decisions over gossip.
-  public var listeners = 0
   /// The number of nodes that execute all blocks without a vote. They come after the reserve.
   public var followers = 0
   /// The application of the replicas.
@@ -111,16 +105,6 @@ public struct Scenario: Hashable, Sendable {
   /// The keys that approve changes of members and parameters.
   public var approvers = Approvers.administrators
 
-  /// The number of bootstrap nodes; 0 disables discovery: nodes know some neighbours from the
-  /// start.
-  public var bootstrap = 0
-  public var mesh = Mesh()
-  /// The interval of mesh maintenance.
-  public var heartbeat = Micros.seconds(1)
-  /// The time that listeners stay online; nil is for ever.
-  public var stay: Distribution?
-  /// The time that they are offline in between.
-  public var absence = Distribution.exponential(mean: 60_000_000)
   public var signatures = Signatures.simulated
   /// The number of sequence numbers between checkpoints.
   public var checkpoint: UInt64 = 64
@@ -166,11 +150,13 @@ public struct Scenario: Hashable, Sendable {
   public var machines: Int { names + twins.count }
 
   /// The number of all replicas.
-  var names: Int { replicas + reserve + followers }
+  package var names: Int { replicas + reserve + followers }
 
   /// The replicas with two machines.
   public var twins: [ReplicaID] {
-    let named = adversaries.filter { $0.adversary == Twin.name }.flatMap { Array($0.machines) }
+    let named = adversaries.filter { $0.adversary == Adversaries.twin }.flatMap {
+      Array($0.machines)
+    }
     return NodeSet(named.filter { $0 < names }).map { ReplicaID(UInt32($0)) }
   }
 
@@ -201,10 +187,6 @@ public struct Scenario: Hashable, Sendable {
     configuration.start = start
     configuration.origin = origin
     configuration.exclusive = exclusive
-    if listeners > 0 {
-      configuration.gossip = gossip
-      configuration.listeners = listeners
-    }
     configuration.usesRealSignatures = signatures == .real
     configuration.syncTime = sync
     configuration.costs = costs
@@ -237,7 +219,7 @@ public struct Scenario: Hashable, Sendable {
     return configuration
   }
 
-  var usesInbox: Bool {
+  package var usesInbox: Bool {
     delivery == .automatic ? replicas <= Delivery.inboxLimit : delivery == .inbox
   }
 

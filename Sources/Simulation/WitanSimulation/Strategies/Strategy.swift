@@ -17,8 +17,6 @@ struct Strategy: Adversary {
 
   var isFaulty: Bool { rules.contains { $0.isFaulty } }
 
-  var gossipTrigger: Trigger? { rules.lazy.compactMap(\.gossipTrigger).first }
-
   mutating func begin(_ context: inout AdversaryContext) {
     visit(&context) { rule, _, context in rule.begin(&context) }
   }

@@ -19,13 +19,13 @@ extension Tactic: CustomStringConvertible {
   ]
 
   /// The first words of all tactics.
-  static let verbs = forms.map { String($0.usage.prefix { $0 != " " }) }
+  package static let verbs = forms.map { String($0.usage.prefix { $0 != " " }) }
 
   /// Shorter intervals would take hours to simulate.
   private static let periods = Micros.milliseconds(1)...Micros.seconds(3_600)
 
   /// The first word of its text.
-  var verb: String { String(description.prefix { $0 != " " }) }
+  package var verb: String { String(description.prefix { $0 != " " }) }
 
   public var description: String {
     switch self {

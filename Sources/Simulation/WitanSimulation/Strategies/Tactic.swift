@@ -44,7 +44,7 @@ public enum Tactic: Hashable, Sendable {
   }
 
   /// The messages that it concerns; nil if it has no choice.
-  var kinds: MessageKinds? {
+  package var kinds: MessageKinds? {
     switch self {
     case .omit(let kinds), .ignore(let kinds), .delay(let kinds, _), .alter(let kinds, _),
       .equivocate(let kinds), .forge(let kinds), .replay(_, let kinds, _), .invent(let kinds, _):
@@ -54,7 +54,7 @@ public enum Tactic: Hashable, Sendable {
   }
 
   /// The interval at which it acts; nil if it only reacts.
-  var period: Micros? {
+  package var period: Micros? {
     switch self {
     case .replay(_, _, let period), .invent(_, let period), .submit(let period): period
     default: nil
@@ -62,7 +62,7 @@ public enum Tactic: Hashable, Sendable {
   }
 
   /// The same tactic for other messages, or at another interval.
-  func with(kinds new: MessageKinds? = nil, period other: Micros? = nil) -> Tactic {
+  package func with(kinds new: MessageKinds? = nil, period other: Micros? = nil) -> Tactic {
     switch self {
     case .omit(let kinds): .omit(new ?? kinds)
     case .ignore(let kinds): .ignore(new ?? kinds)
@@ -91,11 +91,11 @@ public struct MessageKinds: Hashable, Sendable, ExpressibleByArrayLiteral {
 
   public static let all = MessageKinds(each)
 
-  static let each: [StatementKind?] = StatementKind.allCases + [nil]
+  package static let each: [StatementKind?] = StatementKind.allCases + [nil]
 
   public func contains(_ kind: StatementKind?) -> Bool { bits & Self.bit(kind) != 0 }
 
-  var members: [StatementKind?] { Self.each.filter(contains) }
+  package var members: [StatementKind?] { Self.each.filter(contains) }
 
   private static func bit(_ kind: StatementKind?) -> UInt32 { 1 << UInt32(kind?.rawValue ?? 0) }
 }

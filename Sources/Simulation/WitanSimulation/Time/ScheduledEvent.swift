@@ -22,20 +22,6 @@ struct ScheduledEvent: Equatable, Sendable {
     case adversary
     /// A planned fault begins (node 1) or ends (node 0). The number is its index.
     case planned
-    /// A gossip message arrives at a node. The number is its index.
-    case gossip
-    /// A node maintains its meshes. The number is the node's life.
-    case heartbeat
-    /// A direct message arrives at a relay or receiver. The number is its index.
-    case relay
-    /// A member announces a decision. The number is the low half of its sequence number.
-    case publication
-    /// A discovery message arrives. The number is its index.
-    case acquaintance
-    /// A node's discovery round is due. The number is the node's life.
-    case discovery
-    /// A listener comes (1) or goes (0).
-    case churn
     /// A core has verified a packet. The number is the packet's index.
     case verified
     /// A flood sends its next frames. The number is the index of its fault.

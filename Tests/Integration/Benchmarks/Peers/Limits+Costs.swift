@@ -97,7 +97,7 @@ extension Limits {
       "checks", "syncs")
   }
 
-  /// Each limit is a little above the present count, so that the nightly check fails when one gets worse.
+  /// Each limit is a little above the present count, so that `.ci/nightly counts` fails when one gets worse.
   private static func addLimits(of costs: Probe.Costs, to section: inout Section) {
     let write = KeyValueStore.Command.put(
       key: StoreLoad.key(StoreLoad.million / 2), value: Array(repeating: 0, count: 128))

@@ -1,7 +1,7 @@
 import Foundation
 import Harness
-import TestSupport
 import Testing
+import WitanTestSupport
 
 @testable import WitanCommand
 @testable import WitanText

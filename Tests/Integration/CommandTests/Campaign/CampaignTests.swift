@@ -1,7 +1,7 @@
 import Foundation
-import TestSupport
 import Testing
 import WitanSimulation
+import WitanTestSupport
 
 @testable import WitanCommand
 @testable import WitanText

@@ -1,5 +1,5 @@
-import TestSupport
 import Testing
+import WitanTestSupport
 
 @testable import WitanCommand
 @testable import WitanText

@@ -1,8 +1,8 @@
 import Foundation
-import TestSupport
 import Testing
 import WitanEventFiles
 import WitanEvents
+import WitanTestSupport
 import WitanText
 
 @testable import WitanCommand

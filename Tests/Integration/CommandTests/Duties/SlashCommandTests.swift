@@ -1,10 +1,10 @@
 import Foundation
-import TestSupport
 import Testing
 import Witan
 import WitanCrypto
 import WitanNode
 import WitanRollup
+import WitanTestSupport
 
 @testable import WitanCommand
 @testable import WitanSystem

@@ -1,13 +1,14 @@
 import Foundation
-import TestSupport
 import Testing
 import Witan
+import WitanCampaigns
 import WitanDraw
 import WitanEventFiles
 import WitanEvents
 import WitanLedgerSimulation
 import WitanReport
 import WitanSimulation
+import WitanTestSupport
 import WitanText
 
 @testable import WitanCommand
@@ -68,7 +69,7 @@ struct AgreementOfViewsTests {
       parsing: Session(line: "replay \(scenario) --events \(events) --json").output)
     let headline = result["headline"]?.string
     #expect((headline == nil) == (result["safe"] == true && result["live"] == true))
-    for line in ["replay", "events summary", "events key", "events timeline", "events view"] {
+    for line in ["events summary", "events key", "events timeline"] {
       let first = Session(line: "\(line) \(events)").output.prefix { $0 != "\n" }
       #expect(headline.map { $0 == first } ?? !first.contains("violated"), "\(line)")
     }

@@ -1,9 +1,9 @@
 import Foundation
-import TestSupport
 import Testing
 import Witan
 import WitanCrypto
 import WitanEvents
+import WitanTestSupport
 
 @testable import WitanCommand
 @testable import WitanText
@@ -36,7 +36,8 @@ struct ClusterEventsTests {
     #expect(ask("summary").output.contains(/\nconvicted +r0\n/))
     let view = ask("view --validator 2 --at 100ms")
     let replay = Session(line: "replay \(folder.path("run.sqlite")) --replica 2 --at 100ms")
-    #expect(view.code == .success && view.output == replay.output && !view.output.isEmpty)
+    #expect(view.code == .usage && view.errors.contains("witan replay SCENARIO"))
+    #expect(replay.code == .usage && replay.errors.contains("give a scenario"))
   }
 
   @Test func `key lists all blocks, or the steps of one`() throws {

@@ -1,9 +1,9 @@
 import Foundation
-import TestSupport
 import Testing
 import WitanEventFiles
 import WitanEvents
 import WitanSimulation
+import WitanTestSupport
 
 @testable import Witan
 @testable import WitanCommand
@@ -305,7 +305,7 @@ struct ExperimentTests {
   private static let examples = URL(inRepository: "Tests/Examples/Experiments")
 
   /// The examples of the documentation, shortened.
-  @Test(arguments: ["absence", "lottery", "sensitivity", "replicas"])
+  @Test(arguments: ["absence", "committees", "sensitivity", "replicas"])
   func `an example runs`(_ name: String) throws {
     let url = Self.examples.appending(path: "\(name).json")
     let example = try JSON(parsing: String(contentsOf: url, encoding: .utf8))

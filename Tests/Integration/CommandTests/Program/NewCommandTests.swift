@@ -1,6 +1,6 @@
 import Foundation
-import TestSupport
 import Testing
+import WitanTestSupport
 
 /// `.ci/checks/external` builds the package.
 struct NewCommandTests {

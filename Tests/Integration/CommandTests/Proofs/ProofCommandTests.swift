@@ -1,11 +1,11 @@
 import Foundation
 import Harness
-import TestSupport
 import Testing
 import Witan
 import WitanCrypto
 import WitanEvents
 import WitanNode
+import WitanTestSupport
 
 @testable import WitanCommand
 @testable import WitanSystem

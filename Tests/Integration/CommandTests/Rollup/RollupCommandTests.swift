@@ -1,9 +1,9 @@
 import Foundation
-import TestSupport
 import Testing
 import WitanEventFiles
 import WitanEvents
 import WitanSimulation
+import WitanTestSupport
 
 @testable import WitanCommand
 @testable import WitanRollupCommands

@@ -1,5 +1,5 @@
-import TestSupport
 import Testing
+import WitanTestSupport
 import WitanText
 
 @testable import WitanCommand

@@ -67,7 +67,7 @@ struct ReplayTests {
     #expect(look.replicas.map(\.replica) == ["r1"])
     let slot = try #require(look.replicas.first?.slots.first)
     #expect(slot.state == "prepared" && slot.sequence == 1 && slot.lockedInView == 0)
-    #expect(slot.prepares == [0, 1, 2, 3] && slot.commits == [1])
+    #expect(slot.prepares == [0, 1, 2] && slot.commits == [1])
     let later = try #require(try looks("--at 500ms").first)
     #expect(later.replicas.map(\.standing) == ["down", "running", "running", "running"])
     #expect(later.replicas.map(\.executed) == [0, 1, 1, 1])
@@ -77,7 +77,7 @@ struct ReplayTests {
     #expect(all.contains("\nr0       down "))
     let one = Session(line: "replay \(file.path) --at 145ms --replica 1").output
     #expect(one.contains("\nview      0 of epoch 0, active\n"))
-    #expect(one.contains("  4 of 3: r0 r1 r2 r3  1 of 3: r1 "))
+    #expect(one.contains("  3 of 3: r0 r1 r2  1 of 3: r1 "))
   }
 
   @Test func `--follow prints the events after an instant`() throws {

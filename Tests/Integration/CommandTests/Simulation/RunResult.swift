@@ -1,5 +1,5 @@
 import Foundation
-import TestSupport
+import WitanTestSupport
 
 /// The JSON result of `witan simulate`. Decoding fails if a documented field is missing.
 struct RunResult: Decodable {
@@ -41,9 +41,6 @@ struct RunResult: Decodable {
   let suspicions: Int
   let messages: Int
   let bytes: Int
-  let gossiped: Int
-  let listeners: Int
-  let listening: Int
   let virtualMillis: Double
   let finalityMillis: Finality
   let digest: String

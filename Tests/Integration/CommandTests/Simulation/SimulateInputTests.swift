@@ -1,6 +1,6 @@
 import Foundation
-import TestSupport
 import Testing
+import WitanTestSupport
 
 @testable import WitanCommand
 @testable import WitanLaboratory
@@ -31,7 +31,6 @@ struct SimulateInputTests {
     ("--crash 9@1s", "--crash 9@1s: "),
     ("--crash 2", "--crash 2 has no time; give it like 2@1s..4s"),
     ("--crash x@1s", "--crash x@1s "),
-    ("--bootstrap 5", "--bootstrap 5: "),
     ("--gst 5", "--gst 5 has no unit; add one of us, ms, s or m, like 20ms"),
     ("--start now", "--start now is unknown; give genesis or checkpoint"),
     ("--scenario /no/such", "/no/such: can't open it: No such file or directory; check the path"),

@@ -1,7 +1,7 @@
 import Foundation
-import TestSupport
 import Testing
 import WitanLedgerSimulation
+import WitanTestSupport
 
 @testable import Witan
 @testable import WitanCommand
@@ -59,16 +59,6 @@ struct SimulateTests {
     let wrong = Session(line: "simulate --application store --judge real")
     #expect(
       wrong.code == .usage && wrong.errors.contains("--judge real: "))
-  }
-
-  @Test func `replicas agree over gossip, and listeners receive the blocks`() throws {
-    let session = Session(line: "simulate --json --listeners 9 --blocks 4")
-    let result = try RunResult(session)
-    #expect(session.code == .success && result.gossiped > 0)
-    #expect(result.listeners == 9 && result.listening > 0)
-    let text = Session(line: "simulate --listeners 9 --blocks 4").output
-    #expect(text.contains(" messages forwarded"))
-    #expect(text.contains("9 of 9 online"))
   }
 
   @Test(.sweep) func `clients of many replicas receive certified answers`() throws {

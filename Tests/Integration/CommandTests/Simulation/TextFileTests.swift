@@ -1,6 +1,6 @@
 import Foundation
-import TestSupport
 import Testing
+import WitanTestSupport
 
 @testable import WitanCommand
 @testable import WitanSystem

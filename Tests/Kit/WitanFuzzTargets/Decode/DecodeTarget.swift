@@ -12,7 +12,7 @@ extension FuzzTarget {
 extension Format {
   /// Append new formats at the end: inputs refer to formats by index.
   static let all: [Format] =
-    core + certificates + claims + ledger + notes + texts + states + json + contracts
+    core + certificates + claims + ledger + addresses + texts + states + json + contracts
     + workers + applications
 
   /// The examples of all formats, each with the index of its format.

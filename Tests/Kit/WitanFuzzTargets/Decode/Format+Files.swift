@@ -10,8 +10,13 @@ import WitanSimulation
 import WitanText
 
 extension Format {
-  /// Gossip messages.
-  static let notes: [Format] = [Format(SignedMessage.self, examples: [try Example.note])]
+  static let addresses: [Format] = [
+    Format(
+      SignedAddress<ReplicaID>.self,
+      examples: [
+        SignedAddress(signedBy: Example.network.client(0), network: .zero, address: 1, sequence: 2)
+      ])
+  ]
 
   static let texts: [Format] = [
     .text("Scenario", example: Example.scenario) {
@@ -61,20 +66,6 @@ extension Format {
 }
 
 extension Example {
-  /// A gossip message. Only nodes create them, so this one is decoded.
-  static var note: SignedMessage {
-    get throws(Malformed) {
-      var writer = ByteWriter()
-      writer.write(UInt32(1))
-      writer.write(UInt64(2))
-      writer.write(true)
-      writer.write(UInt16(3))
-      writer.write(bytes: [4, 5, 6])
-      writer.write(Signature())
-      return try SignedMessage(decoding: writer.finish())
-    }
-  }
-
   static let scenario = """
     # Weights change during equivocation.
     reserve 1

@@ -1,6 +1,5 @@
 import Witan
 import WitanDraw
-import WitanGossip
 import WitanSimulation
 
 /// Creates a simulated network for a test, whose last nodes are Byzantine.
@@ -8,8 +7,7 @@ import WitanSimulation
 /// ```swift
 /// let network = try createTestNetwork(nodes: 10, byzantine: 3)
 /// try network.start()
-/// try network[1].subscribe(to: "blocks") { print("\($0.sender) sent \($0.content)") }
-/// network.run(for: .seconds(5))
+/// network[1].subscribe(to: "blocks") { print("\($0.sender) sent \($0.content)") }
 /// try network[0].broadcast([1, 2, 3], on: "blocks")
 /// network.run(for: .seconds(1))
 /// ```
@@ -19,8 +17,8 @@ public func createTestNetwork(
   try TestNetwork(.init(nodes: nodes, byzantine: byzantine, seed: seed))
 }
 
-/// A simulated network with a handle for each node: shipped replicas with gossip, in one thread and
-/// virtual time.
+/// A simulated network with a handle for each node: shipped replicas in one thread and virtual
+/// time.
 ///
 /// Time passes only in ``run(for:)`` and ``run(for:until:)``. Handlers are called between two
 /// events, and may use the network.
@@ -32,11 +30,9 @@ public final class TestNetwork {
     /// The number of Byzantine nodes: the last ones.
     public var byzantine: Int
     /// Their adversaries in turn, by name: see `Adversaries`.
-    public var adversaries = ["false-neighbour", "equivocating-leader", "double-voter"]
+    public var adversaries = ["liar", "equivocating-leader", "double-voter"]
     /// The number of bootstrap nodes.
     public var bootstrap = 2
-    /// The configuration of gossip. Its own number of bootstrap nodes is ignored.
-    public var gossip = Cluster.Gossip()
     /// The conditions of the network.
     public var conditions = Conditions()
     /// The protocol parameters.
@@ -79,24 +75,17 @@ public final class TestNetwork {
     }
   }
 
-  /// The maximum number of nodes.
-  public static let nodeLimit = Cluster.discoveryLimit
-  /// The maximum number of topics, which routers remember.
-  public static let topicLimit = 64
+  /// The maximum number of nodes. Each of them keeps the records of all others.
+  public static let nodeLimit = 1_024
 
   public let configuration: Configuration
   /// The simulated cluster. Changes to it affect the nodes.
   public var cluster: Cluster
   private var oracle: Oracle
-  /// The topics by name. Their numbers follow those of the replicas' topics.
-  private var topics: [String] = []
-  private var listeners: [Listeners]
-
-  private struct Listeners {
-    var topics: [String: (TestMessage) -> Void] = [:]
-    var direct: ((TestMessage) -> Void)?
-    var inbox: [TestMessage] = []
-  }
+  var mailboxes: [Mailbox]
+  var addressBooks: [AddressBook<ReplicaID>] = []
+  /// Arrivals of messages and rounds of discovery, the next one last.
+  private var agenda: [(time: Micros, action: (TestNetwork) -> Void)] = []
 
   /// Creates a network whose nodes aren't started.
   public init(_ configuration: Configuration) throws {
@@ -111,9 +100,10 @@ public final class TestNetwork {
       throw Impossible.adversary(name)
     }
     self.configuration = configuration
-    listeners = Array(repeating: Listeners(), count: configuration.nodes)
+    mailboxes = Array(repeating: Mailbox(), count: configuration.nodes)
     cluster = try Cluster(configuration.cluster)
     oracle = Oracle(watching: &cluster)
+    beginDiscovery()
   }
 
   /// What the checkers of safety have found so far.
@@ -141,13 +131,23 @@ public final class TestNetwork {
     let limit = cluster.now + Micros(span)
     while true {
       if isDone() { return true }
-      guard let next = cluster.nextTime(), next <= limit else { break }
-      cluster.step()
-      oracle.watch(&cluster)
-      callHandlers()
+      if let next = cluster.nextTime(), next <= Swift.min(limit, agenda.last?.time ?? limit) {
+        cluster.step()
+        oracle.watch(&cluster)
+      } else if let next = agenda.last?.time, next <= limit {
+        cluster.run(until: next)
+        agenda.removeLast().action(self)
+      } else {
+        break
+      }
     }
     cluster.run(until: limit)
     return isDone()
+  }
+
+  func schedule(at time: Micros, _ action: @escaping (TestNetwork) -> Void) {
+    let place = agenda.lastIndex { $0.time > time }.map { $0 + 1 } ?? 0
+    agenda.insert((time, action), at: place)
   }
 
   // MARK: Conditions
@@ -168,56 +168,6 @@ public final class TestNetwork {
 
   /// Sends an operation to all replicas, which execute it in the agreed order.
   public func submit(_ operation: KeyValueStore.Command) { cluster.submit(operation) }
-
-  // MARK: Receiving
-
-  func number(of topic: String) throws(TopicError) -> Topic {
-    let index: Int
-    if let known = topics.firstIndex(of: topic) {
-      index = known
-    } else {
-      guard topics.count < Self.topicLimit else { throw .tooManyTopics }
-      index = topics.count
-      topics.append(topic)
-    }
-    return Topic(Cluster.decisionsTopic.rawValue + 1 + UInt16(index))
-  }
-
-  private func name(of topic: Topic?) -> String? {
-    topic.map { topics[Int($0.rawValue) - Int(Cluster.decisionsTopic.rawValue) - 1] }
-  }
-
-  func listen(_ node: Int, to topic: String?, _ handler: ((TestMessage) -> Void)?) {
-    if let topic {
-      listeners[node].topics[topic] = handler
-    } else {
-      listeners[node].direct = handler
-    }
-  }
-
-  func takeInbox(of node: Int) -> [TestMessage] {
-    defer { listeners[node].inbox.removeAll() }
-    return listeners[node].inbox
-  }
-
-  private func callHandlers() {
-    for received in cluster.takeMessages() {
-      let node = received.node
-      let message = TestMessage(
-        sender: received.message.author, topic: name(of: received.message.topic),
-        content: received.message.content, time: Duration(received.time))
-      let handler =
-        message.topic.map { listeners[node].topics[$0] } ?? listeners[node].direct
-      if let handler {
-        handler(message)
-      } else {
-        if listeners[node].inbox.count == TestNode.inboxLimit {
-          listeners[node].inbox.removeFirst()
-        }
-        listeners[node].inbox.append(message)
-      }
-    }
-  }
 }
 
 extension TestNetwork: RandomAccessCollection {
@@ -232,9 +182,6 @@ extension TestNetwork.Configuration {
   /// The configuration of the cluster.
   fileprivate var cluster: Cluster.Configuration {
     var cluster = Cluster.Configuration(replicas: nodes, seed: seed)
-    var gossip = gossip
-    gossip.bootstrap = bootstrap
-    cluster.gossip = gossip
     cluster.conditions = conditions
     cluster.parameters = parameters
     cluster.asleep = NodeSet(0..<nodes)

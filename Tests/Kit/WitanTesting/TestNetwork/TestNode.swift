@@ -1,13 +1,9 @@
 import Witan
 import WitanDraw
-import WitanGossip
 import WitanSimulation
 
 /// A handle for a node of a ``TestNetwork``.
 public struct TestNode {
-  /// The maximum number of waiting messages; the oldest are dropped.
-  public static let inboxLimit = 4_096
-
   public let network: TestNetwork
   public let index: Int
 
@@ -19,7 +15,7 @@ public struct TestNode {
   /// Crashes the node, which loses all that isn't on its disk.
   public func stop() { network.cluster.crash(ReplicaID(UInt32(index))) }
 
-  public var isRunning: Bool { network.cluster.isUp(index) }
+  public var isRunning: Bool { network.cluster.standing(of: index) != .down }
 
   public var isByzantine: Bool {
     index >= network.configuration.nodes - network.configuration.byzantine
@@ -34,14 +30,14 @@ public struct TestNode {
   /// counts as faulty from then on.
   public func broadcast(_ vote: Statement) { network.cluster.broadcast(vote, from: index) }
 
-  /// Publishes a signed message on a topic.
+  /// Sends a message to the other nodes that subscribe to a topic. Each copy may be lost.
   public func broadcast(_ content: [UInt8], on topic: String) throws {
-    try network.cluster.publish(content, on: network.number(of: topic), from: index)
+    try network.send(content, on: topic, from: index, to: network.indices.filter { $0 != index })
   }
 
   /// Sends a message to one node. It may be lost.
   public func send(_ content: [UInt8], to receiver: Int) throws {
-    try network.cluster.deliver(content, from: index, to: receiver)
+    try network.send(content, on: nil, from: index, to: [receiver])
   }
 
   /// Sends a message to one node. It may be lost.
@@ -52,37 +48,34 @@ public struct TestNode {
   // MARK: Receiving
 
   /// Subscribes to a topic. Without a handler, messages wait for ``takeMessages()``.
-  public func subscribe(to topic: String, _ handler: ((TestMessage) -> Void)? = nil) throws {
-    try network.cluster.subscribe(index, to: network.number(of: topic))
-    network.listen(index, to: topic, handler)
+  public func subscribe(to topic: String, _ handler: ((TestMessage) -> Void)? = nil) {
+    network.mailboxes[index].topics.insert(topic)
+    network.mailboxes[index].handlers[topic] = handler
   }
 
   /// Unsubscribes from a topic.
-  public func unsubscribe(from topic: String) throws {
-    try network.cluster.unsubscribe(index, from: network.number(of: topic))
-    network.listen(index, to: topic, nil)
+  public func unsubscribe(from topic: String) {
+    network.mailboxes[index].topics.remove(topic)
+    network.mailboxes[index].handlers[topic] = nil
   }
 
   /// Handles messages sent to this node only, which otherwise wait for ``takeMessages()``.
   public func onMessage(_ handler: @escaping (TestMessage) -> Void) {
-    network.listen(index, to: nil, handler)
+    network.mailboxes[index].handlers[nil] = handler
   }
 
   /// Removes and returns the messages that no handler received.
-  public func takeMessages() -> [TestMessage] { network.takeInbox(of: index) }
+  public func takeMessages() -> [TestMessage] {
+    exchange(&network.mailboxes[index].waiting, with: [])
+  }
 
   // MARK: Peers
 
   /// Starts a discovery round now. The answers arrive as time passes.
-  public func discoverPeers() { network.cluster.discoverPeers(index) }
+  public func discoverPeers() { network.askForPeers(index) }
 
   /// The known peers, by their signed records.
-  public var peers: [PeerRecord] { network.cluster.peers(of: index) }
-
-  /// The connected peers.
-  public var neighbours: [TestNode] {
-    network.cluster.neighbours(of: index).map { TestNode(network: network, index: $0) }
-  }
+  public var peers: [PeerRecord] { network.addressBooks[index].records }
 
   // MARK: Conditions
 
@@ -94,24 +87,10 @@ public struct TestNode {
 
 /// A message that a node received.
 public struct TestMessage: Hashable, Sendable {
-  /// The sender, by its signature.
   public let sender: Int
   /// The topic; nil for a message to this node only.
   public let topic: String?
   public let content: [UInt8]
   /// The time of arrival.
   public let time: Duration
-}
-
-extension TestNetwork {
-  /// A limit of the network.
-  public enum TopicError: Error, Hashable, Sendable, CustomStringConvertible {
-    /// There are too many topics.
-    case tooManyTopics
-
-    /// The problem.
-    public var description: String {
-      "there are \(TestNetwork.topicLimit) topics already, which is the maximum"
-    }
-  }
 }

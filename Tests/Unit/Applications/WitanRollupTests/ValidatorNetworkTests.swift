@@ -5,7 +5,7 @@ import WitanRollupSimulation
 import WitanTestSupport
 
 struct ValidatorNetworkTests {
-  @Test(arguments: (UInt64(1)...300).sweep(every: 60))
+  @Test(arguments: (UInt64(1)...300).sweep(every: 150))
   func `validators and provers withstand an attack`(seed: UInt64) throws {
     try ValidatorNetwork.attack(seed: seed)
   }

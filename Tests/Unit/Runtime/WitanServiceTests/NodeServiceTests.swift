@@ -20,7 +20,7 @@ struct NodeServiceTests {
     keys.enumerated().map { Member(id: ReplicaID(UInt32($0)), key: $1.publicKey) }
   }
 
-  @Test(.patience(seconds: 120))
+  @Test(.patience(seconds: 100))
   func `a transaction over HTTP is executed, and each result matches its description`() async throws
   {
     var start = LedgerGenesis()

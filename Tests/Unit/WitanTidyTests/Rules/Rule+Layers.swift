@@ -1,7 +1,6 @@
 extension Rule {
   /// The modules that only compute, without clocks, files or threads, each with the libraries that
-  /// it may import. `Package.swift` says which targets may import each other, and the release build
-  /// of `.ci/run` checks it.
+  /// it may import. `Package.swift` says which targets may import each other, and `.ci/run` checks it.
   static let pureModules: [String: Set<String>] = [
     "WitanText": [], "WitanDraw": [], "WitanSpecification": [], "Witan": [], "WitanLedger": [],
     "WitanRollup": [], "WitanStore": [], "WitanGossip": [],

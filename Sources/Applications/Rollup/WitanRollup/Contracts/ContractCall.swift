@@ -30,10 +30,6 @@ public enum ContractCall: Hashable, Sendable, CanonicalAsCBOR {
   // Rollup
   /// Publishes data on L1.
   case publish([UInt8])
-  /// Enters a slot's lottery.
-  case enter(SlotNumber, Entry)
-  /// Reveals the sender's block for a slot: its header and effects.
-  case reveal(RollupHeader, effects: [UInt8])
   /// Adds a block to the pending chain.
   case processPendingBlock(RollupHeader, archive: Digest, signatures: [Attestation])
   /// Submits the next part of a proof. If it shows that its block is invalid, the pending chain is
@@ -41,8 +37,6 @@ public enum ContractCall: Hashable, Sendable, CanonicalAsCBOR {
   case verify(ProofPart)
   /// Adds all blocks up to a number to the proven chain, once their parts are verified.
   case processProvenBlock(BlockNumber, archive: Digest)
-  /// Commits the sender to proving an epoch, secured by a bond.
-  case postBond(Epoch)
 
   // Rewards
   /// Grants an amount from the treasury. Governance only.

@@ -11,26 +11,16 @@ public enum ContractEvent: Hashable, Codable, Sendable {
     case proven = 1
     /// The transaction fees of a block.
     case fees = 2
-    /// For state ready as an uncle.
-    case uncle = 3
-    /// For proving a block.
-    case proving = 4
   }
 
   /// The reason for slashing.
   public enum Offence: UInt8, CaseIterable, Codable, Sendable {
     /// Reported by the slasher.
     case named = 0
-    /// Led a slot but revealed no block in time.
-    case silence = 1
-    /// Coordinated an epoch for which no prover posted a bond.
-    case noProver = 2
-    /// Posted a bond but didn't prove the epoch in time.
-    case noProof = 3
     /// Didn't contribute to the next seed.
-    case noContribution = 4
+    case noContribution = 1
     /// It proposed a block whose transactions don't lead to its state.
-    case invalidBlock = 5
+    case invalidBlock = 2
   }
 
   /// A block was added to the pending chain (`L2PendingBlockProcessed`).
@@ -54,19 +44,7 @@ public enum ContractEvent: Hashable, Codable, Sendable {
   /// A validator attested to the tip in enough successive slots.
   case present(PublicKey)
   case published(Digest)
-  /// A sequencer entered a slot's lottery.
-  case entered(SlotNumber, PublicKey)
-  /// A leader or uncle revealed its block.
-  case revealed(SlotNumber, PublicKey)
-  /// The round of a slot ended without a pending block.
-  case slotSkipped(SlotNumber)
-  case bondPosted(Epoch, PublicKey, Amount)
-  /// The epoch was proven in time, had nothing to prove, or L1 had no block before the deadline.
-  case bondReturned(Epoch, PublicKey, Amount)
-  /// Any prover can now prove the epoch, because no bond secures it.
-  case raceOpened(Epoch)
   case rewarded(PublicKey, Amount, RewardReason)
-  /// A stake was slashed, or a bond was lost.
   case slashed(PublicKey, Amount, Offence)
   /// A stake below the minimum was topped up from the validator's own funds.
   case toppedUp(PublicKey, Amount)

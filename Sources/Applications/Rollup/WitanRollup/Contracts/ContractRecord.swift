@@ -70,8 +70,6 @@ public struct PendingBlock: Equatable, Sendable, Codable {
   /// The seats whose signatures were submitted.
   public var signers: [UInt32]
   public var effects: [UInt8]
-  /// The sender of its witness. Only the record of an unproven block has it.
-  var prover: PublicKey?
 }
 
 /// A validator's stake.

@@ -23,20 +23,9 @@ public enum ContractRefusal: UInt8, Error, Codable, CaseIterable, CustomStringCo
   case epochIncomplete = 23
   case notCoordinator = 24
   case badProof = 25
-  // The lottery
+  // The seed
   case notContributor = 27
   case badContribution = 28
-  case noTicket = 29
-  case noLottery = 30
-  case slotClosed = 31
-  case badScore = 32
-  case enteredAlready = 33
-  case roundOver = 34
-  case otherEffects = 35
-  // Provers' bonds
-  case noBonds = 36
-  case bondsClosed = 37
-  case bondPosted = 38
   // The registry
   case notYourKey = 40
   case stakedAlready = 41
@@ -47,6 +36,7 @@ public enum ContractRefusal: UInt8, Error, Codable, CaseIterable, CustomStringCo
   case leavingAlready = 46
   case graceRunning = 47
   case aboveMaximum = 48
+  case slotClosed = 49
   // Governance
   case notOwner = 50
   case notGovernance = 51
@@ -89,20 +79,10 @@ public enum ContractRefusal: UInt8, Error, Codable, CaseIterable, CustomStringCo
     case .provenAlready: "the block is already proven"
     case .epochIncomplete: "all pending blocks of an epoch must be proven together"
     case .notCoordinator:
-      "the sender must be the coordinator or bonded prover of the epoch, or of a later one"
+      "the sender must be the coordinator of the epoch, or of a later one"
     case .badProof: "the proof must be valid for these blocks and signed by its prover"
     case .notContributor: "only the committee's contributors can add to the seed, once each"
     case .badContribution: "the contribution must be the sender's for this epoch"
-    case .noTicket: "the sequencer doesn't hold this ticket in this epoch"
-    case .noLottery: "proposers aren't selected by lottery"
-    case .slotClosed: "a slot can be entered only during the slot before and the slot itself"
-    case .badScore: "the score must be the sequencer's for this slot"
-    case .enteredAlready: "the sequencer has already entered the slot"
-    case .roundOver: "the round of the slot is over"
-    case .otherEffects: "the effects must match the header"
-    case .noBonds: "the rules don't use bonds"
-    case .bondsClosed: "a bond can be posted only during its epoch or shortly after"
-    case .bondPosted: "the epoch already has a bond"
     case .notYourKey: "only the owner of the key can do this"
     case .stakedAlready: "the key already has a stake"
     case .belowMinimum: "the stake must be at least the minimum"
@@ -113,6 +93,7 @@ public enum ContractRefusal: UInt8, Error, Codable, CaseIterable, CustomStringCo
     case .leavingAlready: "the validator is already leaving"
     case .graceRunning:
       "the stake is held until the grace period and all of its obligations have ended"
+    case .slotClosed: "a validator can attest to the tip only once in a slot, and only in time"
     case .notOwner: "only an owner of the governance can do this"
     case .notGovernance: "only the governance can do this"
     case .noProposal: "the proposal doesn't exist"

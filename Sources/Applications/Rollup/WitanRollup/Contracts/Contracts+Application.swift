@@ -13,7 +13,6 @@ public struct L1: ReplicatedApplication {
   public static let seats = Table<UInt64, PublicKey>("seats", .public)
   public static let committees = Table<Epoch, Committee>("committees", .public)
   public static let blocks = Table<BlockNumber, PendingBlock>("blocks", .public)
-  public static let bonds = Table<Epoch, EpochBond>("bonds", .public)
   /// The blocks that aren't proven, without their effects: those of a long epoch would exceed a
   /// call's budget.
   static let unproven = Table<BlockNumber, PendingBlock>("unproven", .public)
@@ -21,14 +20,13 @@ public struct L1: ReplicatedApplication {
   static let lastProposals = Table<PublicKey, BlockNumber>("last proposals", .public)
   static let publications = Table<PublicKey, Publications>("publications", .public)
   static let data = Table<Pair<PublicKey, Digest>, [UInt8]>("data", .public)
-  static let rounds = Table<SlotNumber, SlotRound>("rounds", .public)
   static let proposals = Table<UInt64, Proposal>("proposals", .public)
   /// A refused call pays nothing for the signatures and proofs that it had verified.
   public static let settings = Settings(
     name: "rollup",
     tables: [
-      clock, head, treasury, registry, seed, accounts, stakes, seats, committees, blocks, bonds,
-      unproven, verifications, lastProposals, publications, data, rounds, proposals,
+      clock, head, treasury, registry, seed, accounts, stakes, seats, committees, blocks,
+      unproven, verifications, lastProposals, publications, data, proposals,
     ], sharesRequests: false)
 
   let rules: RollupRules

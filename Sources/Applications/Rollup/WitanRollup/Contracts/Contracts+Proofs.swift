@@ -24,7 +24,6 @@ extension ContractDraft {
     case .incomplete: break
     case .invalid: try prune(from: block)
     case .valid:
-      tx[L1.unproven[part.block]]?.prover = sender
       head.verified = part.block
       head.stateRoot = block.header.stateRoot
       tx[L1.head] = head

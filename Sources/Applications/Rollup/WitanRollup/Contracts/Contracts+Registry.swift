@@ -32,8 +32,7 @@ extension ContractDraft {
   mutating func withdraw(_ key: PublicKey, from sender: PublicKey) throws(ContractRefusal) {
     guard key == sender else { throw .notYourKey }
     guard let stake = tx[L1.stakes[key]] else { throw .notStaked }
-    guard case .leaving(let due) = stake.state, try epoch() >= due, try !isEntered(by: key),
-      try !isCoordinating(key), try !hasUnverifiedBlock(key)
+    guard case .leaving(let due) = stake.state, try epoch() >= due, try !hasUnverifiedBlock(key)
     else { throw .graceRunning }
     write(nil, to: L1.stakes[key])
     tx[L1.publications[key]] = nil
@@ -114,7 +113,7 @@ extension ContractDraft {
     let head = try head()
     guard slot >= stake.attested.upperBound, try slot <= self.slot().next,
       try epoch.next >= self.epoch()
-    else { throw .roundOver }
+    else { throw .slotClosed }
     if (tip, archive) != (head.pending, head.archive) {
       guard let next = tx[L1.blocks[tip.next]]?.header, next.previous == archive,
         rules.timetable.epoch(of: next.slot).next >= epoch

@@ -4,7 +4,7 @@ import WitanLedger
 /// Rewards.
 extension ContractDraft {
   /// Pays a reward, limited by the available funds.
-  private mutating func reward(
+  mutating func reward(
     _ amount: Amount, to key: PublicKey, for merit: ContractEvent.RewardReason
   ) throws(ContractRefusal) {
     var treasury = try treasury()
@@ -14,32 +14,6 @@ extension ContractDraft {
     write(treasury, to: L1.treasury)
     try credit(paid, to: key)
     tx.emit(.rewarded(key, paid, merit))
-  }
-
-  /// Pays for a pending block: the proposer, and a share for the uncles that stood ready.
-  mutating func rewardPending(
-    _ proposer: PublicKey, uncles: [PublicKey]
-  ) throws(ContractRefusal) {
-    let shared = uncles.isEmpty ? 0 : rules.pendingReward.share(rules.uncleShare, of: 10_000)
-    let each = Amount(shared.units / UInt64(max(1, uncles.count)))
-    let rest = Amount(rules.pendingReward.units - each.units * UInt64(uncles.count))
-    try reward(rest, to: proposer, for: .pending)
-    for uncle in uncles { try reward(each, to: uncle, for: .uncle) }
-  }
-
-  /// Pays for proven blocks: their proposers and the prover. In an open race, the sender of a
-  /// block's witness gets its full reward.
-  mutating func rewardProven(
-    _ blocks: [PendingBlock], by prover: PublicKey
-  ) throws(ContractRefusal) {
-    for block in blocks {
-      let isWon = try isRace(for: rules.timetable.epoch(of: block.header.slot))
-      let share = isWon ? 10_000 : rules.bonds?.proverShare ?? 0
-      let own = rules.provenReward.share(share, of: 10_000)
-      let rest = try rules.provenReward.taking(own)
-      try reward(rest, to: block.proposer, for: .proven)
-      try reward(own, to: isWon ? block.prover ?? prover : prover, for: .proving)
-    }
   }
 
   mutating func payFees(_ fees: Amount, to key: PublicKey) throws(ContractRefusal) {

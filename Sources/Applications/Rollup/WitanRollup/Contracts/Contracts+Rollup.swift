@@ -30,7 +30,7 @@ extension ContractDraft {
     guard header.previous == head.archive else { throw .notOnTip }
     let epoch = rules.timetable.epoch(of: header.slot)
     guard let committee = tx[L1.committees[epoch]] else { throw .noCommittee }
-    try checkProposer(sender, to: header.slot, of: committee)
+    guard sender == committee.proposer(of: header.slot) else { throw .notProposer }
     guard archive == header.archive else { throw .wrongArchive }
     try check(signatures, on: archive, from: sender, by: committee)
     let published = tx[L1.publications[sender]]?.digests ?? []
@@ -58,7 +58,7 @@ extension ContractDraft {
     tx[L1.lastProposals[sender]] = header.number
     tx.emit(
       .pendingBlockProcessed(header.number, slot: header.slot, proposer: sender))
-    try rewardPending(sender, uncles: try fill(header.slot, by: sender))
+    try reward(rules.pendingReward, to: sender, for: .pending)
   }
 
   private func check(
@@ -110,36 +110,28 @@ extension ContractDraft {
     head.proven = last
     tx[L1.head] = head
     tx.emit(.provenBlockProcessed(last, coordinator: sender))
-    try rewardProven(blocks, by: sender)
+    for block in blocks { try reward(rules.provenReward, to: block.proposer, for: .proven) }
     for block in blocks { try payFees(block.header.fees, to: block.proposer) }
   }
 
-  /// Whether a sender can prove an epoch: as its coordinator or bonded prover, or as that of a
-  /// later epoch that has ended. If one coordinator fails, the next one can therefore prove its
-  /// epoch too.
+  /// Whether a sender can prove an epoch: as its coordinator, or as that of a later epoch that has
+  /// ended. If one coordinator fails, the next one can therefore prove its epoch too.
   private mutating func canProve(
     _ sender: PublicKey, _ epoch: Epoch
   ) throws(ContractRefusal) -> Bool {
-    if try isRace(for: epoch) { return true }
-    if try bond(of: epoch)?.prover == sender { return true }
-    let isOpen = try !awaitsProver(epoch)
     var candidate = Epoch(try self.epoch().rawValue)
     // After 64 epochs, only the most recent coordinators are considered.
     var left = 64
     while candidate > epoch, left > 0 {
       candidate = candidate.previous
       left -= 1
-      if try bond(of: candidate)?.prover == sender { return true }
-      if isOpen, try coordinators(of: candidate).contains(sender) { return true }
+      if coordinator(of: candidate) == sender { return true }
     }
     return false
   }
 
-  /// The proposer of an epoch's last slot, followed by its substitutes.
-  func coordinators(of epoch: Epoch) throws(ContractRefusal) -> [PublicKey] {
-    guard let committee = tx[L1.committees[epoch]] else { return [] }
-    let slot = rules.timetable.lastSlot(of: epoch)
-    let round = tx[L1.rounds[slot]]
-    return rules.proposerSelection.proposers(of: slot, in: committee, entries: round?.entries ?? [])
+  /// The proposer of an epoch's last slot.
+  private func coordinator(of epoch: Epoch) -> PublicKey? {
+    tx[L1.committees[epoch]]?.proposer(of: rules.timetable.lastSlot(of: epoch))
   }
 }

@@ -17,8 +17,8 @@ extension Contracts {
 
   public var currentEpoch: Epoch { rules.timetable.epoch(at: clock.time) }
 
-  /// The leader of the current slot, if it is known.
-  public var currentSequencer: PublicKey? { proposers(of: currentSlot).first }
+  /// The proposer of the current slot, if it is known.
+  public var currentSequencer: PublicKey? { proposer(of: currentSlot) }
 
   /// The committee of an epoch, if it was drawn.
   public func committee(of epoch: Epoch) -> Committee? { snapshot[L1.committees[epoch]] }
@@ -33,12 +33,9 @@ extension Contracts {
     return copy.committee(of: epoch)
   }
 
-  /// The proposers of a slot: the leader, followed by its substitutes.
-  public func proposers(of slot: SlotNumber) -> [PublicKey] {
-    let epoch = rules.timetable.epoch(of: slot)
-    guard let committee = committee(of: epoch) else { return [] }
-    let round = snapshot[L1.rounds[slot]]
-    return rules.proposerSelection.proposers(of: slot, in: committee, entries: round?.entries ?? [])
+  /// The proposer of a slot, if its committee was drawn.
+  public func proposer(of slot: SlotNumber) -> PublicKey? {
+    committee(of: rules.timetable.epoch(of: slot))?.proposer(of: slot)
   }
 
   /// A block of the pending chain, if it exists.
@@ -49,7 +46,4 @@ extension Contracts {
   public func account(_ key: PublicKey) -> L1Account { snapshot[L1.accounts[key]] ?? L1Account() }
 
   public func stake(of key: PublicKey) -> StakeRecord? { snapshot[L1.stakes[key]] }
-
-  /// The active bond of an epoch, if any.
-  public func bond(of epoch: Epoch) -> EpochBond? { snapshot[L1.bonds[epoch]] }
 }

@@ -16,8 +16,6 @@ public struct Contracts: Sendable {
   public struct Network: Sendable {
     public let chain: Digest
     public let scheme: SignatureScheme
-    /// Verified lottery scores, shared by all replicas in a process.
-    let scores = VerificationCache()
 
     public init(chain: Digest, scheme: SignatureScheme) {
       self.chain = chain
@@ -140,21 +138,10 @@ extension L1 {
 }
 
 extension ContractDraft {
-  /// Draws the committee in the first block of an epoch, from the state before it, and then settles
-  /// passed deadlines.
+  /// Draws the committee in the first block of an epoch, from the state before it.
   mutating func begin(_ block: L1Block) throws(ContractRefusal) {
     try drawCommittee(of: rules.timetable.epoch(at: block.time))
-    let past = try slot()
     tx[L1.clock] = block
-    try settle(since: past)
-  }
-
-  /// Settles the deadlines that passed since the last L1 block.
-  fileprivate mutating func settle(since past: SlotNumber) throws(ContractRefusal) {
-    let now = try slot()
-    guard past < now else { return }
-    try settleSlots(past..<now)
-    try settleEpochs(past..<now)
   }
 
   mutating func perform(
@@ -173,7 +160,6 @@ extension ContractDraft {
       try attest(to: tip, archive, in: slot, from: sender)
     case .publish(let bytes): try publish(bytes, from: sender)
     case .contribute(let epoch, let proof): try contribute(proof, in: epoch, from: sender)
-    case .enter(let slot, let entry): try enter(slot, entry, from: sender)
     case .processPendingBlock(let header, let archive, let signatures):
       try processPendingBlock(header, archive, signatures, from: sender)
     case .verify(let part): try verify(part, from: sender)
@@ -182,8 +168,6 @@ extension ContractDraft {
     case .allocateRewards(let key, let amount): try allocateRewards(amount, to: key, from: sender)
     case .pullRewards: try pullRewards(to: sender)
     case .slash(let keys): try slash(keys, from: sender)
-    case .reveal(let header, let effects): try reveal(header, effects, from: sender)
-    case .postBond(let epoch): try postBond(for: epoch, from: sender)
     }
   }
 }

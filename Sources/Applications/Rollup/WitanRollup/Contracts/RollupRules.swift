@@ -3,54 +3,16 @@ import WitanLedger
 
 /// The rules of the contracts, fixed when they are created.
 public struct RollupRules: Equatable, Sendable {
-  /// The way in which proposers are selected.
-  public enum SelectionRule: Hashable, Sendable {
-    /// In turns, in the order of the committee.
-    case shuffle
-    /// By a lottery for each slot with this number of uncles.
-    case fernet(uncles: Int)
-
-    /// The proposers of a slot: the leader, followed by the uncles that can take over if it fails.
-    public func proposers(
-      of slot: SlotNumber, in committee: Committee, entries: [Entry] = []
-    ) -> [PublicKey] {
-      guard case .fernet(let uncles) = self else {
-        return committee.proposer(of: slot).map { [$0] } ?? []
-      }
-      return entries.sorted { $0.leads($1) }.prefix(uncles + 1).map(\.sequencer)
-    }
-  }
-
-  /// Rules for proof bonds.
-  public struct Bonds: Hashable, Sendable {
-    /// The bond for an epoch.
-    public var amount: Amount = .tokens(50)
-    /// The number of slots after an epoch in which a bond can be posted.
-    public var slots: UInt64 = 3
-    /// The number of further slots in which the epoch can be proven.
-    public var proofSlots: UInt64 = 8
-    /// Whether any prover can prove an epoch without a bond; otherwise only coordinators can.
-    public var isRace = true
-    /// The coordinator's penalty if no bond was posted, in basis points of its stake.
-    public var coordinatorShare: UInt64 = 400
-    /// The prover's share of the reward for a proven block, in basis points. In an open race it
-    /// gets all of it.
-    public var proverShare: UInt64 = 3_000
-
-    public init() {}
-  }
-
   public var timetable: Timetable
   /// The maximum size of a committee.
   public var committeeSize = 48
-  public var proposerSelection = SelectionRule.shuffle
   /// The governance's owners.
   public var owners: [PublicKey]
   /// The number of owners that must approve a proposal.
   public var approvals: Int
   /// The key that can slash validators.
   public var slasher: PublicKey
-  /// The smallest stake, and the stake for each ticket in lotteries.
+  /// The smallest stake, and the stake for each ticket in the draw of a committee.
   public var minimumStake: Amount = .tokens(100)
   /// The amount above the minimum to which a slashed stake is topped up.
   public var spareStake: Amount = .tokens(2)
@@ -60,14 +22,6 @@ public struct RollupRules: Equatable, Sendable {
   package var verifiesStates = true
   /// The number of whole epochs without a block after which absent validators are no longer drawn.
   public var idleEpochs: UInt64 = 2
-  /// The number of slots within which a block can be revealed after its own slot, with a lottery.
-  public var revealSlots: UInt64 = 3
-  /// The penalty for a leader that reveals no block in time, in basis points of its stake.
-  public var silenceShare: UInt64 = 200
-  /// The uncles' total share of the reward for a pending block, in basis points.
-  public var uncleShare: UInt64 = 1_000
-  /// Rules for proof bonds; nil if coordinators organise proofs without them.
-  public var bonds: Bonds?
   /// The proposer's reward when its block becomes pending.
   public var pendingReward: Amount = .tokens(1)
   /// The reward when a block is proven.
@@ -119,8 +73,6 @@ public struct RollupRules: Equatable, Sendable {
 
   /// The maximum length of an epoch, whose blocks are all proven together.
   static let slotLimit: UInt64 = 10_000
-  /// The maximum length of deadlines in slots, which bounds the search for unsettled rounds.
-  private static let spanLimit: UInt64 = 1_000
 
   /// The governance's own account, for which no key exists.
   public static let governance = account("witan/1G")
@@ -141,20 +93,7 @@ public struct RollupRules: Equatable, Sendable {
     }
     if minimumStake == 0 { return "the minimum stake must be above zero" }
     if idleEpochs == 0 { return "time-out must be at least one epoch" }
-    let shares = [
-      slashShare, silenceShare, uncleShare, bonds?.coordinatorShare ?? 0, bonds?.proverShare ?? 0,
-    ]
-    if shares.contains(where: { $0 > 10_000 }) { return "a share is at most 10000 basis points" }
-    if case .fernet(let uncles) = proposerSelection {
-      if !(0...100).contains(uncles) { return "there are 0 to 100 uncles" }
-      if !(UInt64(uncles) + 1...Self.spanLimit).contains(revealSlots) {
-        return "a round must have more slots than there are uncles, and at most 1000"
-      }
-    }
-    let spans = bonds.map { [$0.slots, $0.proofSlots] } ?? []
-    if !spans.allSatisfy((1...Self.spanLimit).contains) {
-      return "the deadlines for bonds and proofs must be 1 to 1000 slots"
-    }
+    if slashShare > 10_000 { return "a share is at most 10000 basis points" }
     return nil
   }
 }

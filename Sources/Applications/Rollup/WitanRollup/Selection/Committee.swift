@@ -22,7 +22,7 @@ public struct Committee: Hashable, Sendable, CodableAsBytes {
 
   public static func threshold(of size: Int) -> Int { 2 * size / 3 + 1 }
 
-  /// The member whose turn a slot is, if proposers take turns.
+  /// The member whose turn a slot is.
   public func proposer(of slot: SlotNumber) -> PublicKey? {
     members.isEmpty ? nil : members[Int(slot.rawValue % UInt64(members.count))]
   }

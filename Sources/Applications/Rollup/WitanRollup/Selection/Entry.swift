@@ -1,6 +1,7 @@
 import Witan
 
-/// A sequencer's entry for a slot's lottery.
+/// A sequencer's entry for Fernet's lottery of a slot. The contracts let proposers take turns
+/// instead.
 public struct Entry: Hashable, Sendable, CodableAsBytes {
   public let sequencer: PublicKey
   /// The number of one of the sequencer's tickets.
@@ -21,8 +22,7 @@ public struct Entry: Hashable, Sendable, CodableAsBytes {
     proof = made.proof
   }
 
-  /// Whether the score belongs to the sequencer and the slot. Eligibility is checked by the
-  /// registry.
+  /// Whether the score belongs to the sequencer and the slot.
   public func isValid(for slot: SlotNumber, in committee: Committee) -> Bool {
     VRF.verify(proof, of: committee.randomness(of: slot) + [ticket], by: sequencer) == score
   }

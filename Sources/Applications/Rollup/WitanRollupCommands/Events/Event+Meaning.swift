@@ -16,13 +16,9 @@ extension Event {
     // The ledger of a PBFT cluster has reasons of its own.
     case .rewardPaid where actor != .noNode: return ""
     case .slashed where actor != .noNode: return WitanLedger.Offence.Kind(rawValue: detail)?.words
-    case .rewardPaid:
-      words = ["for a pending block", "for a proven block", "fees", "as an uncle", "for a proof"]
-    case .roundFailed:
-      words = [
-        "", "no sequencer entered", "no block was shown", "too few attested", "skipped on L1",
-      ]
-    case .slashed: words = ["named by the slasher", "showed no block", "no prover", "no proof"]
+    case .rewardPaid: words = ["for a pending block", "for a proven block", "fees"]
+    case .slashed:
+      words = ["named by the slasher", "no contribution to a seed", "an invalid block"]
     case .callRefused: return ContractRefusal(rawValue: detail)?.description
     default: return nil
     }

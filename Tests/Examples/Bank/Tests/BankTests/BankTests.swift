@@ -19,7 +19,7 @@ let (admin, ada, bob) = (TestClient("admin"), TestClient("ada"), TestClient("bob
   #expect(throws: Aborted.forbidden) { try bank.read(Bank.balances[ada.key], as: bob) }
 }
 
-@Test func theBankKeepsItsPromises() async throws {
+@Test(.cases(20)) func theBankKeepsItsPromises() async throws {
   try await attack(
     Bank(administrator: admin.key), clients: [admin, ada, bob],
     .invariant("money is conserved") { bank in

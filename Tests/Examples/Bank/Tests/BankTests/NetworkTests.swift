@@ -7,8 +7,7 @@ import WitanTesting
 #endif
 
 @Test func customersUseFourNodes() async throws {
-  // Other tests may occupy all threads for a long time.
-  try await withLocalNetwork(Bank(administrator: admin.key), timeout: .hours(1)) { network in
+  try await withLocalNetwork(Bank(administrator: admin.key)) { network in
     try await network.client(admin.secret).submit(.mint(to: ada.key, amount: 100))
 
     let client = try network.client(ada.secret)

@@ -30,8 +30,7 @@ struct RegistryTests {
 
   @Test func `anyone can check what was published`() async throws {
     let row = Registry.log[Pair("swift", "1.0")]
-    // Other tests may occupy all threads for a long time.
-    let (genesis, absent, present) = try await withLocalNetwork(Registry(), timeout: .hours(1)) {
+    let (genesis, absent, present) = try await withLocalNetwork(Registry()) {
       network in
       let client = try network.client()
       let absent = try await client.prove(row)
@@ -47,7 +46,7 @@ struct RegistryTests {
     #expect(before.content == nil && after.content?.digest == digest && before.time < after.time)
   }
 
-  @Test func `the registry keeps its promises`() async throws {
+  @Test(.cases(12)) func `the registry keeps its promises`() async throws {
     @Sendable func staysRevoked(_ before: Sandbox<Registry>, _ after: Sandbox<Registry>) -> Bool {
       before[Registry.releases.all].filter { $0.value.status == .revoked }.allSatisfy {
         after[Registry.releases[$0.key]] == $0.value

@@ -128,7 +128,7 @@ struct InactivityTests {
       let contracts = rollup.contracts
       let epoch = rollup.timetable.epoch(of: SlotNumber(slot))
       if let committee = contracts.committee(of: epoch),
-        let proposer = contracts.proposers(of: SlotNumber(slot)).first, present.contains(proposer)
+        let proposer = contracts.proposer(of: SlotNumber(slot)), present.contains(proposer)
       {
         let seats = committee.members.indices.filter { present.contains(committee.members[$0]) }
         let calls = try rollup.submission(of: rollup.header(in: SlotNumber(slot)), seats: seats)
@@ -242,7 +242,7 @@ struct InactivityTests {
     let key = TestRollup.key(0)
     expectRefusal(.notOnTip, rollup, [.attestTip(8, 0, archive: TestRollup.chain)], from: key)
     for slots: [SlotNumber] in [[3], [10], [8, 8]] {
-      expectRefusal(.roundOver, rollup, slots.map { .attestTip($0, 0, archive: .zero) }, from: key)
+      expectRefusal(.slotClosed, rollup, slots.map { .attestTip($0, 0, archive: .zero) }, from: key)
     }
     #expect(
       try rollup.perform([4, 6, 7, 8].map { .attestTip($0, 0, archive: .zero) }, from: key) == [])

@@ -19,7 +19,7 @@ struct ContractTests {
     let key = draw.pick(keys) ?? TestRollup.user
     let amount = Amount.tokens(draw.pick([0, 1, 50, 100, 700, 1 << 60]) ?? 0)
     let slot = SlotNumber(draw.integer(in: UInt64(0)...12))
-    switch draw.integer(in: 0...(nested ? 16 : 14)) {
+    switch draw.integer(in: 0...(nested ? 14 : 12)) {
     case 0: return .stake(key, amount)
     case 1: return .exitStake(key)
     case 2: return .withdraw(key)
@@ -40,9 +40,7 @@ struct ContractTests {
       let last = BlockNumber(draw.integer(in: UInt64(0)...4))
       return (try? rollup.proof(upTo: last)) ?? .pullRewards
     case 12: return .approve(draw.integer(in: UInt64(0)...3))
-    case 13: return .postBond(Epoch(draw.integer(in: 0...3)))
-    case 14: return .reveal(rollup.header(in: slot), effects: [1])
-    case 15: return .execute(draw.integer(in: UInt64(0)...3))
+    case 13: return .execute(draw.integer(in: UInt64(0)...3))
     default:
       return .propose((0..<draw.integer(in: 0...2)).map { _ in call(&draw, rollup, nested: false) })
     }
@@ -51,10 +49,7 @@ struct ContractTests {
   @Test
   func `B13 random calls conserve value, and refused calls change nothing`() {
     property(cases: 25) { draw in
-      var rollup = try TestRollup(validators: 6) {
-        $0.committeeSize = 6
-        if draw.chance(0.5) { $0.bonds = RollupRules.Bonds() }
-      }
+      var rollup = try TestRollup(validators: 6) { $0.committeeSize = 6 }
       let issued = rollup.contracts.treasury.issued
       var slot: UInt64 = 0
       for _ in 0..<40 {
@@ -131,23 +126,12 @@ struct ContractTests {
     let wrong: [(inout RollupRules) -> Void] = [
       { $0.committeeSize = 0 }, { $0.committeeSize = 1_001 }, { $0.approvals = 0 },
       { $0.approvals = 4 }, { $0.owners = [] }, { $0.minimumStake = 0 }, { $0.idleEpochs = 0 },
-      { $0.slashShare = 10_001 }, { $0.proposerSelection = .fernet(uncles: -1) },
-      { $0.proposerSelection = .fernet(uncles: 3) }, { $0.silenceShare = 10_001 },
-      { $0.uncleShare = 10_001 }, { $0.bonds = Self.bonds { $0.coordinatorShare = 10_001 } },
-      { $0.bonds = Self.bonds { $0.proverShare = 10_001 } },
-      { $0.bonds = Self.bonds { $0.slots = 0 } }, { $0.bonds = Self.bonds { $0.slots = 1_001 } },
-      { $0.bonds = Self.bonds { $0.proofSlots = 0 } },
+      { $0.slashShare = 10_001 },
       { $0.owners = [TestRollup.user, TestRollup.user] },
     ]
     for change in wrong {
       #expect(throws: ContractRefusal.malformed) { try TestRollup(change) }
     }
     #expect(throws: ContractRefusal.malformed) { try TestRollup(slotsPerEpoch: 10_001) }
-  }
-
-  private static func bonds(_ change: (inout RollupRules.Bonds) -> Void) -> RollupRules.Bonds {
-    var bonds = RollupRules.Bonds()
-    change(&bonds)
-    return bonds
   }
 }

@@ -13,16 +13,16 @@ struct RollupIncentiveTests {
     case changeTimestamp, exit, addKey, repeatContribution, chargeFees
   }
 
-  /// Epoch 0 has a block that any prover can prove. Epoch 1 is in its last slot.
-  private static func race() throws -> TestRollup {
-    var rollup = try TestRollup(validators: 12, stake: .tokens(150)) { $0.bonds = .init() }
+  /// Epoch 0 has a block that isn't proven yet. Epoch 1 is in its last slot.
+  private static func prepare() throws -> TestRollup {
+    var rollup = try TestRollup(validators: 12, stake: .tokens(150))
     try rollup.reach(2)
     try rollup.propose(in: 1, fees: 3_000)
     try rollup.reach(7)
     return rollup
   }
 
-  private static let start = Result { try race() }
+  private static let start = Result { try prepare() }
   private static let contributions = Result { try start.get().contributions() }
 
   private static func play(_ move: Move, as key: PublicKey, on rollup: inout TestRollup) throws {
@@ -122,11 +122,8 @@ struct RollupIncentiveTests {
     #expect(seats.max() == seats.first)
   }
 
-  @Test(arguments: [RollupRules.SelectionRule.shuffle, .fernet(uncles: 0)])
-  func `T2 each contribution changes the seed, and their order doesn't`(
-    rule: RollupRules.SelectionRule
-  ) throws {
-    let start = try TestRollup { $0.proposerSelection = rule }
+  @Test func `T2 each contribution changes the seed, and their order doesn't`() throws {
+    let start = try TestRollup()
     let parts = try start.contributions()
     let seeds = try [parts, parts.reversed()].map { parts in
       var rollup = start
@@ -169,7 +166,7 @@ struct RollupIncentiveTests {
   @Test func `T2 fees are paid with the proof`() throws {
     var rollup = try Self.start.get()
     #expect(rollup.contracts.treasury.deposits == .tokens(1_000))
-    let events = try rollup.prove(upTo: 1, from: TestRollup.user)
+    let events = try rollup.prove(upTo: 1, from: rollup.coordinator(of: 0))
     #expect(events.contains(.rewarded(try rollup.proposer(of: 1), 3_000, .fees)))
     #expect(rollup.contracts.treasury.deposits == 999_997_000)
   }
@@ -190,31 +187,23 @@ struct RollupIncentiveTests {
     #expect(abs(seats - 150) <= 30, "\(seats) seats")
   }
 
-  @Test func `T3 a sequencer enters a slot once for each ticket`() throws {
-    var rollup = try TestRollup(stake: .tokens(299)) { $0.proposerSelection = .fernet(uncles: 2) }
-    let (committee, secret) = (try need(rollup.contracts.committee(of: 0)), TestRollup.secrets[0])
-    let entries = try (0..<3).map { try need(Entry(for: 1, in: committee, by: secret, ticket: $0)) }
-    #expect(Set(entries.map(\.score)).count == 3)
-    try rollup.perform(entries[..<2].map { .enter(1, $0) }, from: secret.publicKey)
-    expectRefusal(.noTicket, rollup, [.enter(1, entries[2])], from: secret.publicKey)
+  @Test func `T3 the stake of one key is bounded`() throws {
+    let rollup = try TestRollup()
     let user = TestRollup.user
     expectRefusal(.aboveMaximum, rollup, [.stake(user, .tokens(25_501))], from: user)
   }
 
   @Test func `T13 a new key has no ticket for a seed that it could know`() throws {
-    var rollup = try TestRollup(validators: 3) { $0.proposerSelection = .fernet(uncles: 0) }
-    let secret = TestRollup.secrets[0]
-    let key = secret.publicKey
+    var rollup = try TestRollup(validators: 3)
+    let key = TestRollup.key(0)
     try rollup.perform([.exitStake(key)], from: key)
     try rollup.reach(8)
     try rollup.perform([.withdraw(key), .stake(key, .tokens(100))], from: key)
     try rollup.govern([.addValidator(key)])
-    for slot: SlotNumber in [9, 12] {
-      try rollup.reach(slot)
-      #expect(throws: ContractRefusal.noTicket) { try rollup.enter(slot, [0]) }
+    for (epoch, isDrawn) in [(3, false), (4, true)] as [(Epoch, Bool)] {
+      try rollup.reach(rollup.timetable.firstSlot(of: epoch))
+      #expect(rollup.contracts.committee(of: epoch)?.members.contains(key) == isDrawn)
     }
-    try rollup.reach(16)
-    #expect(try rollup.enter(16, [0]) == [key])
   }
 
   @Test func `T13 publishing doesn't grow the tables`() throws {

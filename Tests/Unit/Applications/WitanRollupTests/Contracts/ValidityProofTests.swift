@@ -97,23 +97,6 @@ struct ValidityProofTests {
     #expect(contracts.head.verified == 2 && contracts.head.stateRoot == chain.tip.root)
   }
 
-  @Test mutating func `T5 a race pays the sender of the witness, and not that of the last call`()
-    throws
-  {
-    var rules = contracts.rules
-    rules.bonds = RollupRules.Bonds()
-    rules.bonds?.isRace = true
-    contracts = try Contracts(
-      rules, genesis: contracts.application.genesis, network: contracts.network)
-    let parts = try publish()
-    try reach(100)
-    try verify(parts, from: 5)
-    _ = try contracts.perform(
-      [.processProvenBlock(1, archive: chain.tip.archive)], from: TestRollup.key(6))
-    #expect(
-      [5, 6].map { contracts.account(TestRollup.key($0)).claimable } == [rules.provenReward, 0])
-  }
-
   @Test mutating func `a proposer can't withdraw before its blocks are verified`() throws {
     let parts = try publish()
     _ = try contracts.perform([.exitStake(proposer)], from: proposer)

@@ -65,7 +65,7 @@ struct LotteryTests {
   }
 }
 
-struct FernetTests {
+struct EntryTests {
   private let committee = Committee(epoch: 0, seed: SHA256.hash([4]), members: [])
 
   private func secret(_ index: UInt8) throws -> Ed25519.SecretKey {
@@ -76,13 +76,9 @@ struct FernetTests {
     let entries = try (0..<5).map {
       try #require(Entry(for: 7, in: committee, by: secret(UInt8($0 + 1))))
     }
-    let selection = RollupRules.SelectionRule.fernet(uncles: 2)
-    let order = selection.proposers(of: 7, in: committee, entries: entries)
-    #expect(order.count == 3)
-    #expect(order == selection.proposers(of: 7, in: committee, entries: entries.reversed()))
     let best = entries.min { $0.score.lexicographicallyPrecedes($1.score) }
-    #expect(order.first == best?.sequencer)
-    #expect(selection.proposers(of: 7, in: committee, entries: []) == [])
+    #expect(entries.min { $0.leads($1) } == best)
+    #expect(entries.reversed().min { $0.leads($1) } == best)
   }
 
   @Test func `B20 a score is valid only for its slot, epoch and sequencer`()
@@ -103,44 +99,10 @@ struct FernetTests {
     var counts = [PublicKey: Int]()
     for slot in 0..<UInt64(160) {
       let entries = secrets.compactMap { Entry(for: SlotNumber(slot), in: committee, by: $0) }
-      let order = RollupRules.SelectionRule.fernet(uncles: 0).proposers(
-        of: SlotNumber(slot), in: committee, entries: entries)
-      counts[order[0], default: 0] += 1
+      let leader = entries.min { $0.leads($1) }
+      counts[try #require(leader).sequencer, default: 0] += 1
     }
     // 40 of 160 are expected, with a standard deviation of 5.5.
     #expect(counts.count == 4 && counts.values.allSatisfy { (18...62).contains($0) })
-  }
-
-  @Test func `the contracts rank entries, refuse invalid ones and delay uncles`()
-    throws
-  {
-    var rollup = try TestRollup(validators: 3) { $0.proposerSelection = .fernet(uncles: 1) }
-    let committee = try #require(rollup.contracts.committee(of: 0))
-    try rollup.reach(1)
-    let ranked = try rollup.enter(1, 0..<3)
-    #expect(rollup.contracts.proposers(of: 1) == Array(ranked.prefix(2)))
-    #expect(rollup.contracts.currentSequencer == ranked[0])
-    let leader = try #require(TestRollup.secrets.first { $0.publicKey == ranked[0] })
-    let best = try #require(Entry(for: 1, in: committee, by: leader))
-    expectRefusal(.enteredAlready, rollup, [.enter(1, best)], from: ranked[0])
-    expectRefusal(.notYourKey, rollup, [.enter(1, best)], from: ranked[1])
-    expectRefusal(.badScore, rollup, [.enter(2, best)], from: ranked[0])
-    expectRefusal(.slotClosed, rollup, [.enter(0, best)], from: ranked[0])
-    expectRefusal(.slotClosed, rollup, [.enter(3, best)], from: ranked[0])
-    let stranger = TestRollup.secrets[7]
-    let foreign = try #require(Entry(for: 1, in: committee, by: stranger))
-    expectRefusal(.notActive, rollup, [.enter(1, foreign)], from: stranger.publicKey)
-
-    let calls = try rollup.submission(of: rollup.header(in: 1), seats: 0..<3)
-    try rollup.reach(2)
-    expectRefusal(.notProposer, rollup, calls, from: ranked[1])
-    expectRefusal(.notProposer, rollup, calls, from: ranked[2])
-    var punctual = rollup
-    _ = try punctual.contracts.perform(calls, from: ranked[0])
-    try rollup.reach(3)
-    let own = try rollup.submission(of: rollup.header(in: 1), from: ranked[1], seats: 0..<3)
-    _ = try rollup.contracts.perform(own, from: ranked[1])
-    #expect(rollup.contracts.head.pending == 1)
-    expectRefusal(.noLottery, try TestRollup(), [.enter(1, best)], from: ranked[0])
   }
 }

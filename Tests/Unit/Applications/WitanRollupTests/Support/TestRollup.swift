@@ -21,14 +21,11 @@ struct TestRollup {
 
   var contracts: Contracts
   let validators: Int
-  /// The validators' signers. The lottery requires real keys.
+  /// The validators' signers.
   let signers: [Signer]
 
   static func signer(_ index: Int) -> Signer { authority.signer(UInt64(index)) }
   static func key(_ index: Int) -> PublicKey { signer(index).publicKey }
-  static let secrets = (0..<8).compactMap { index in
-    Ed25519.SecretKey(seed: [UInt8](repeating: UInt8(index + 1), count: 32))
-  }
   static let owners = (0..<3).map { key(1_000 + $0) }
   static let slasher = key(2_000)
   static let prover = signer(3_000)
@@ -50,13 +47,8 @@ struct TestRollup {
     change(&rules)
     var genesis = Contracts.Genesis()
     genesis.balances = [(Self.user, .tokens(1_000))]
-    var scheme = SignatureScheme.simulated(Self.authority)
-    if case .fernet = rules.proposerSelection {
-      signers = Self.secrets.prefix(validators).map(Signer.init)
-      scheme = .ed25519
-    } else {
-      signers = (0..<validators).map(Self.signer)
-    }
+    let scheme = SignatureScheme.simulated(Self.authority)
+    signers = (0..<validators).map(Self.signer)
     genesis.validators = signers.map { ($0.publicKey, stake) }
     if let firstStake { genesis.validators[0].stake = firstStake }
     genesis.treasury = .tokens(500)
@@ -133,7 +125,7 @@ struct TestRollup {
   }
 
   func proposer(of slot: SlotNumber) throws -> PublicKey {
-    try need(contracts.proposers(of: slot).first)
+    try need(contracts.proposer(of: slot))
   }
 
   /// Adds a valid block to the pending chain. The slot must have ended.
@@ -204,30 +196,7 @@ struct TestRollup {
       sum += account.balance.units + account.claimable.units
       sum += contracts.stake(of: key)?.amount.units ?? 0
     }
-    for epoch in 0...contracts.currentEpoch.rawValue {
-      sum += contracts.bond(of: Epoch(epoch))?.amount.units ?? 0
-    }
     #expect(sum == treasury.issued.units)
-  }
-}
-
-extension TestRollup {
-  /// Enters validators into a slot's lottery, and returns them by rank.
-  @discardableResult
-  mutating func enter(_ slot: SlotNumber, _ indices: some Sequence<Int>) throws -> [PublicKey] {
-    let committee = try need(contracts.committee(of: timetable.epoch(of: slot)))
-    var entries: [Entry] = []
-    for index in indices {
-      let entry = try need(Entry(for: slot, in: committee, by: Self.secrets[index]))
-      try perform([.enter(slot, entry)], from: entry.sequencer)
-      entries.append(entry)
-    }
-    return entries.sorted { $0.leads($1) }.map(\.sequencer)
-  }
-
-  /// Reveals a valid block for a slot.
-  func revelation(in slot: SlotNumber) -> ContractCall {
-    .reveal(header(in: slot), effects: Self.effects)
   }
 }
 

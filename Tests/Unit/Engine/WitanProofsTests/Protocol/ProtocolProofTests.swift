@@ -1,17 +1,22 @@
 import Testing
 import Witan
 import WitanSpecification
+import WitanTestSupport
 
 @testable import WitanProofs
 
 struct ProtocolProofTests {
-  @Test
-  func `the quorum rule and the specification are proved, and each action can happen`()
-    throws
-  {
-    let proofs = try ProtocolProof.all()
+  /// The tests of `witan prove` do this in every run of `.ci/run`.
+  @Test(.sweep) func `the specification is proved, and each action can happen`() throws {
+    let proofs = try ProtocolProof.all().suffix(2)
     for proof in proofs { #expect(proof.isProved, "\(proof.statement): \(proof.found)") }
-    #expect(proofs.map(\.expected) == [.unsat, .unsat, .unsat, .unsat, .sat, .unsat, .sat])
+    #expect(proofs.map(\.expected) == [.unsat, .sat])
+  }
+
+  @Test func `the quorum rule is proved`() throws {
+    let proofs = try QuorumProofs.all()
+    for proof in proofs { #expect(proof.isProved, "\(proof.statement): \(proof.found)") }
+    #expect(proofs.map(\.expected) == [.unsat, .unsat, .unsat, .unsat, .sat])
     let five = proofs[4].details
     #expect(
       five == [
@@ -21,7 +26,9 @@ struct ProtocolProofTests {
   }
 
   /// `.ci/nightly proof` removes each rule.
-  @Test(arguments: ["lock.in-order", "send-commit.durable", "adopt.with-members", "read.recent"])
+  @Test(
+    arguments: ["send-commit.durable", "lock.in-order", "adopt.with-members", "read.recent"].sweep(
+      every: 4))
   func `there is a counterexample without a rule`(rule: String) throws {
     let proof = try ProtocolProof.safety(without: rule)
     #expect(

@@ -21,7 +21,8 @@ struct ManualCluster: MessageForger {
   struct Node: HostHarness {
     let id: ReplicaID
     var signer: Signer
-    var host: Host
+    /// The only element is the host. Tests aren't optimised, and copy a node whenever they look at it.
+    private var storage: [Host]
     var disk: Disk = {
       var disk = Disk()
       disk.reportsSize = false
@@ -49,6 +50,20 @@ struct ManualCluster: MessageForger {
     var job: HostAction?
     /// Replaces all rulings of its solver.
     var solverOutcome: Ruling.Outcome?
+
+    init(id: ReplicaID, signer: Signer, host: Host) {
+      self.id = id
+      self.signer = signer
+      storage = [host]
+    }
+
+    var host: Host {
+      get { storage[0] }
+      _modify { yield &storage[0] }
+    }
+
+    /// Reads the alarm in place, because a copy of the host is slow.
+    var alarm: Micros? { storage.withUnsafeBufferPointer { $0.baseAddress?.pointee.engine.alarm } }
 
     func ruling(on claim: any Provable) -> Ruling {
       solverOutcome.map { Ruling($0) } ?? claim.judgeInThisProcess()
@@ -214,7 +229,7 @@ struct ManualCluster: MessageForger {
   private var nextAlarm: (Int, Micros)? {
     var next: (Int, Micros)?
     for index in correct where nodes[index].isUp {
-      guard let due = nodes[index].host.engine.alarm else { continue }
+      guard let due = nodes[index].alarm else { continue }
       if let next, next.1 <= due { continue }
       next = (index, due)
     }

@@ -126,7 +126,6 @@ struct MonitorTests {
 
   @Test func `a monitor accepts any events`() {
     var monitor = Monitor()
-    var book = ReplicaBook()
     for value in [0, 1, 70, .max] as [UInt64] {
       for kind in EventKind.allCases {
         for number in [0, 1, UInt32.max - 1, .max] {
@@ -135,8 +134,6 @@ struct MonitorTests {
             subject: NodeID(Int(number)), value: value, detail: UInt8(truncatingIfNeeded: value),
             extra: UInt64(truncatingIfNeeded: number))
           monitor.record(event)
-          book.record(event)
-          _ = (book.leader(at: event.actor), book.roster.label(of: event.actor))
         }
       }
     }

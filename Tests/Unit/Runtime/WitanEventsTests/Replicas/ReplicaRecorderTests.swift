@@ -79,20 +79,17 @@ struct ReplicaRecorderTests {
     }
   }
 
-  @Test func `a replica's state can be restored from its node's events`() throws {
+  @Test func `a node records its members, its requests and its blocks`() throws {
     var quartet = try Quartet()
     for number in 1...3 as ClosedRange<UInt64> { try quartet.ask(number) }
     for index in 0..<4 {
       #expect(quartet.hosts[index].replica.executed == 3)
-      var book = ReplicaBook()
-      for event in quartet.recorders[index].events { book.record(event) }
-      let page = try #require(book[NodeID(index)])
-      #expect(page.executed == 3 && page.block == quartet.hosts[index].replica.lastBlock.mark)
-      #expect(page.slots.map(\.slot.stage) == [.executed, .executed, .executed])
-      #expect(page.slots.allSatisfy { $0.slot.prepares.count >= 3 && $0.slot.commits.count >= 3 })
-      #expect(page.isActive && page.waiting == 0)
-      #expect(quartet.recorders[index].events.contains { $0.kind == .mempoolChanged })
-      #expect(book.seating(of: 0)?.members == [0, 1, 2, 3])
+      let events = quartet.recorders[index].events
+      for kind in [EventKind.prepared, .decided, .executed] {
+        #expect(events.filter { $0.kind == kind }.map(\.slot) == [1, 2, 3])
+      }
+      #expect(events.contains { $0.kind == .mempoolChanged })
+      #expect(events.count { $0.kind == .memberSeated } == 4)
     }
   }
 

@@ -53,7 +53,7 @@ private struct Shop<Former: ReplicatedApplication>: ReplicatedApplication {
   func mayReceive(_ event: Event, by reader: PublicKey, in state: Snapshot) -> Bool { true }
 }
 
-@Suite(.patience(seconds: 600)) final class RollingUpgradeTests {
+@Suite(.patience(seconds: 100)) final class RollingUpgradeTests {
   private let network: NodeFixture
   private var running: [ReplicaID: Task<Void, any Error>] = [:]
 

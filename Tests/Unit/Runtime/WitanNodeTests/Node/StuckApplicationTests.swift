@@ -28,7 +28,7 @@ struct StuckApplicationTests {
       timeout: .minutes(5))
   }
 
-  @Test(.patience(seconds: 120))
+  @Test(.patience(seconds: 100))
   func `a command that hangs is named, and the node still answers and stops`() async throws {
     let isHeld = ConditionLock(true)
     defer { isHeld.enter { $0 = false } }

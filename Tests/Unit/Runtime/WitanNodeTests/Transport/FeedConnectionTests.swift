@@ -6,7 +6,7 @@ import WitanTestSupport
 @testable import WitanNode
 @testable import WitanSystem
 
-@Suite("Connections of followers", .patience(seconds: 120))
+@Suite("Connections of followers", .patience(seconds: 100))
 struct FeedConnectionTests {
   @Test func `a follower beyond the limit gets the place of a removed one`() async throws {
     let network = try NodeFixture(1)

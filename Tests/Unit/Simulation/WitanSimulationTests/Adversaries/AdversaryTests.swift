@@ -14,7 +14,8 @@ struct AdversaryTests {
   /// A paused leader causes view changes, and a cut-off replica needs a state transfer.
   private static func scenario(_ name: String) throws -> Scenario {
     // Replica 1 leads the second view, which some adversaries need.
-    let needsViewChange = ["false-new-views", "hidden-view-changes"].contains(name)
+    let needsViewChange = ["false-new-views", "hidden-view-changes", "rival-proposals"]
+      .contains(name)
     var scenario = try Scenario(
       parsing: """
         blocks 80
@@ -28,10 +29,6 @@ struct AdversaryTests {
         """)
     if needsViewChange { scenario.faults.append(Fault(.pause([0]), from: 0, until: .seconds(2))) }
     if name == "flooding-peer" { scenario.adversaries[0].trigger = Trigger(chance: 0.25) }
-    if name == "false-neighbour" {
-      scenario.listeners = 4
-      scenario.bootstrap = 3
-    }
     return scenario
   }
 
@@ -41,7 +38,7 @@ struct AdversaryTests {
       "selective-sends", "hoarder", "twins":
       counts.withheld > 0
     case "crash-repeat": counts.crashes > 0
-    case "slow-leader": counts.delayed > 0
+    case "slow-leader", "rival-proposals": counts.delayed > 0
     case "censoring-leader", "epoch-churn", "wrong-verdicts": counts.misjudged > 0
     default: counts.fabricated > 0
     }

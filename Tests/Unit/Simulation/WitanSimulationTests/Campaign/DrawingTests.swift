@@ -4,6 +4,7 @@ import WitanDraw
 import WitanLedgerSimulation
 import WitanTestSupport
 
+@testable import WitanCampaigns
 @testable import WitanSimulation
 
 struct DrawingTests {
@@ -50,8 +51,6 @@ struct DrawingTests {
       !Set($0.cast).isDisjoint(with: ["invalid-blocks", "wrong-verdicts"])
     }
     #expect(3 * aboutClaims.count > faulty.count)
-    // False neighbours need gossip.
-    #expect(drawn.allSatisfy { !$0.cast.contains("false-neighbour") || $0.listeners > 0 })
     // Often there are fewer sessions than clients.
     let crowded = drawn.filter { $0.features.contains(.shortMemory) }
     #expect(crowded.count { $0.sessions < $0.clients } > crowded.count / 4)

@@ -4,6 +4,7 @@ import WitanDraw
 import WitanLedgerSimulation
 import WitanTestSupport
 
+@testable import WitanCampaigns
 @testable import WitanSimulation
 
 struct ScenarioShrinkerTests {

@@ -5,6 +5,7 @@ import WitanDraw
 import WitanLedgerSimulation
 import WitanTestSupport
 
+@testable import WitanCampaigns
 @testable import WitanSimulation
 
 struct TrialTests {

@@ -2,6 +2,7 @@ import Testing
 import Witan
 import WitanTestSupport
 
+@testable import WitanCampaigns
 @testable import WitanSimulation
 
 /// All ways of twins.

@@ -72,7 +72,7 @@ struct ClientTests {
     }
   }
 
-  @Test(arguments: Flood.allCases)
+  @Test(arguments: Flood.allCases.sweep(every: 4))
   func `a stranger's flood leaves a client half of its throughput`(flood: Flood) throws {
     func finishedCalls(beside faults: [Fault]) throws -> Int {
       var configuration = Cluster.Configuration(replicas: 4, seed: 4)

@@ -1,4 +1,3 @@
-import Foundation
 import Testing
 import Witan
 import WitanCrypto
@@ -15,7 +14,7 @@ private struct Hasty: Adversary {
   }
 }
 
-/// Runs with one seed are equal, on any machine and in any build.
+/// Runs with one seed are equal. `.ci/nightly release` also compares two builds.
 struct DeterminismTests {
   @Test(.sweep) func `two runs with one seed are equal`() throws {
     var configuration = Cluster.Configuration(replicas: 4, seed: 3)
@@ -59,37 +58,5 @@ struct DeterminismTests {
     ) { $0.cluster.plan(scenario.faults) }
     #expect(same.divergence == nil)
     #expect(same.events > 500)
-  }
-
-  /// The digests were recorded by another process, and perhaps another build.
-  @Test(.enabled(if: !RecordedDigests.isRecording), arguments: RecordedDigests.names)
-  func `a story's digest equals the recorded one`(name: String) throws {
-    let line = try RecordedDigests.line(of: name)
-    #expect(try RecordedDigests.kept.contains(line), "it is now: \(line)")
-  }
-
-  @Test(.enabled(if: RecordedDigests.isRecording)) func `record the digests and fail`() throws {
-    let lines = try RecordedDigests.names.map(RecordedDigests.line)
-    try Data((lines.joined(separator: "\n") + "\n").utf8).write(to: RecordedDigests.source)
-    Issue.record("the digests were recorded: run again without WITAN_RECORD")
-  }
-}
-
-/// The recorded digests of some stories. They change with the simulation's behaviour.
-private enum RecordedDigests {
-  static let names = ["quiet", "rough-links", "lost-tail", "lying-state", "re-weighting"]
-  static let isRecording = ProcessInfo.processInfo.environment["WITAN_RECORD"] == "1"
-  static let source = URL(filePath: #filePath).deletingLastPathComponent()
-    .deletingLastPathComponent().appending(path: "Stories/digests.txt")
-
-  static var kept: [String] {
-    get throws {
-      try String(contentsOf: source, encoding: .utf8).split(separator: "\n").map(String.init)
-    }
-  }
-
-  static func line(of name: String) throws -> String {
-    let story = try StoryRun(Story("\(name).scenario").scenario, keepsLog: true)
-    return "\(name) \(story.digest.hex)"
   }
 }

@@ -130,10 +130,6 @@ struct ScenarioRunTests {
     scenario.adversaries = [AdversaryRole("silent", machines: [1], victims: [8])]
     #expect(scenario.flaw?.part == .adversary(0))
     scenario.adversaries = []
-    scenario.nat = 0.5
-    #expect(scenario.flaw?.subject == ["nat", "listeners"])
-    scenario.listeners = 2
-    #expect(scenario.flaw == nil)
     scenario.weights = [1]
     #expect(scenario.flaw?.problem == "there is 1 weight for 8 replicas")
     scenario.weights = []

@@ -43,14 +43,6 @@ struct ScenarioTextTests {
       bandwidth 10MiB
       gst 5s
       bound 500ms
-      listeners 12
-      mesh 4,3,6,2
-      heartbeat 500ms
-      nat 0.05
-      symmetric 0.5
-      bootstrap 2
-      stay exponential:600s
-      absence uniform:1s..30s
       checkpoint 8
       window 32
       epoch 16
@@ -147,15 +139,6 @@ struct ScenarioTextTests {
     (
       "1s..2s crash 2 after x effects",
       "line 1, column 22: 'x' is not a whole number; give a whole number from 0 to 1000000"
-    ),
-    ("nat 0.1", "line 1, column 1: nat requires listeners; set listeners 10"),
-    (
-      "listeners 1\nmesh 8,6,12",
-      "line 2, column 6: '8,6,12' isn't a mesh; give D, D_low, D_high and D_lazy, like 8,6,12,6"
-    ),
-    (
-      "listeners 1\nmesh 4,6,12,6",
-      "line 2, column 1: the mesh is invalid; D_low ≤ D ≤ D_high must hold"
     ),
     ("latency fixed", "line 1, column 9: 'fixed' lacks a duration; give it like fixed:20ms"),
   ])

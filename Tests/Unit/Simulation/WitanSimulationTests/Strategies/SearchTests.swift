@@ -3,6 +3,7 @@ import Witan
 import WitanDraw
 import WitanLedgerSimulation
 
+@testable import WitanCampaigns
 @testable import WitanSimulation
 
 struct SearchTests {

@@ -4,6 +4,7 @@ import WitanDraw
 import WitanLedgerSimulation
 import WitanText
 
+@testable import WitanCampaigns
 @testable import WitanSimulation
 
 struct StrategyTests {

@@ -73,8 +73,6 @@ struct ToleranceCase: Hashable, Sendable {
     scenario.viewTimeout = .seconds(1)
     scenario.limit = .seconds(600)
     scenario.seed = draw.next()
-    // False neighbours need gossip.
-    if adversaries.contains("false-neighbour") { scenario.listeners = 2 }
     let attackers = attackers(&draw)
     for (index, name) in adversaries.enumerated() {
       let machines = stride(from: index, to: attackers.count, by: adversaries.count).map {

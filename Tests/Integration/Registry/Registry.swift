@@ -1,1 +1,0 @@
-../../Examples/Registry/Sources/Registry/Registry.swift

@@ -1,1 +1,0 @@
-../../Kit/WitanTestSupport/Sweeps.swift
