@@ -96,7 +96,8 @@ import WitanTesting
       // Blocks with commits on their way may still be executed.
       let late = trial.blocks.filter { $0.time > begins + .milliseconds(200) }
       #expect(late.isEmpty)
-      #expect(!trial.blocks.isEmpty)
+      // A client that begins with several reads may write nothing before the crashes.
+      draw.cover(atLeast: 0.9, "blocks were decided before", when: !trial.blocks.isEmpty)
     }
   }
 }
