@@ -381,6 +381,9 @@ struct ScenarioDraft {
     }
   }
 
+  /// Whether members turn Byzantine after they leave. Rules may have replaced their named adversary.
+  var hasFormerMembers: Bool { scenario.adversaries.contains(where: \.isOfFormerMembers) }
+
   /// Former members matter if a quorum can leave and newcomers weigh as much.
   private var canReplaceMembers: Bool {
     !isCustom && space.faulty == nil && profile.adversaries.contains(Adversaries.formerMember)

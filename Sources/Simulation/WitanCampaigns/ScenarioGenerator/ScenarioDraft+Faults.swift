@@ -134,7 +134,7 @@ extension ScenarioDraft {
   /// within each fault bound. Either some get new keys, or the weights change in many epochs.
   private mutating func drawMembers(_ draw: inout Draw) {
     // Former members must stay out.
-    guard !scenario.cast.contains(Adversaries.formerMember) else { return }
+    guard !hasFormerMembers else { return }
     let changesWeights = draw.chance(0.3)
     for _ in 0..<draw.integer(in: 1...(changesWeights ? 8 : 2)) {
       let weights = everywhere.map {

@@ -44,7 +44,7 @@ extension ScenarioDraft {
   mutating func drawStraggler(_ draw: inout Draw) {
     let all = 0..<scenario.replicas
     guard draw.chance(min(profile.share(of: .strategy), profile.share(of: .cut)) / 2),
-      !unreliable.isEmpty, space.faulty != 0, !scenario.cast.contains(Adversaries.formerMember),
+      !unreliable.isEmpty, space.faulty != 0, !hasFormerMembers,
       let straggler = draw.pick(all.filter { !unreliable.contains($0) })
     else { return }
     let others = NodeSet(all.filter { $0 != straggler })

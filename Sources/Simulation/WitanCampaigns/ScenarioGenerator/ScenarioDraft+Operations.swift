@@ -7,7 +7,7 @@ extension ScenarioDraft {
   /// bound.
   var allowsOperations: Bool {
     !isCustom && scenario.checkpoint <= 8 && scenario.replicas <= 13 && !hasFloods
-      && !scenario.cast.contains(Adversaries.formerMember)
+      && !hasFormerMembers
       && !scenario.features.contains(.shortMemory)
   }
 
@@ -90,7 +90,7 @@ extension ScenarioDraft {
   /// Followers, with faults of their own. The reserve follows too, until it gets its seats.
   mutating func drawFollowers(_ draw: inout Draw) {
     guard draw.chance(profile.share(of: .followers)), !isCustom, scenario.replicas <= 13,
-      !scenario.cast.contains(Adversaries.formerMember), scenario.machines == scenario.names
+      !hasFormerMembers, scenario.machines == scenario.names
     else { return }
     let first = scenario.names
     scenario.followers = exchange(&scenario.reserve, with: 0) + draw.integer(in: 1...3)

@@ -125,6 +125,8 @@ struct DrawingTests {
     for feature in Feature.allCases where profile.share(of: feature) > 0.05 {
       // With few adversaries, coalitions are rare.
       guard feature != .coalition || profile.share(of: .adversary) > 0.3 else { continue }
+      // A large state needs one more unreliable replica, for which adversaries rarely leave room.
+      guard feature != .largeState || profile.share(of: .adversary) < 1 else { continue }
       #expect(names.contains(feature.rawValue), "\(feature)")
     }
     for name in profile.adversaries { #expect(names.contains(name), "\(name)") }
