@@ -161,13 +161,16 @@ let examplesAndUnitTests = [
     program("Floods", uses: "Harness")
     program("Year", uses: "Harness")
   }
-  folder("Tests/Examples/Registry/Sources") { program("Registry", uses: "WitanProgram") }
+  // Under its own name, the example's tests would import it beside their copy of its sources.
+  let registry = program("ExampleRegistry", uses: "WitanProgram")
+  registry.path = "Tests/Examples/Registry/Sources/Registry"
+  package.targets.append(registry)
   package.targets += ["CommandTests", "ProcessTests", "StudyTests"].map {
     test("Integration/\($0)", uses: "Harness", "WitanLedgerTesting")
   }
   package.products += [
     .executable(name: "witan-bench", targets: ["Benchmarks"]),
-    .executable(name: "registry", targets: ["Registry"]),
+    .executable(name: "registry", targets: ["ExampleRegistry"]),
   ]
 }
 
