@@ -11,7 +11,7 @@ struct PackageTemplate {
   /// Names that the package's code needs for something else.
   private static let takenNames: Set = [
     "Any", "Bool", "Codable", "Command", "Denied", "Dispatch", "Done", "Equatable", "Error",
-    "Event", "Foundation",
+    "Event", "Failure", "Foundation",
     "Int", "Item", "Observation", "Protocol", "PublicKey", "Sandbox", "Self", "Settings",
     "Snapshot", "String", "Swift", "Synchronization", "Table",
     "Test", "TestClient", "Testing", "Timestamp", "Transaction", "Type",
@@ -81,6 +81,7 @@ struct PackageTemplate {
       }
 
       enum Denied: String, Codable, Error { case forbidden, invalid, unknown, taken }
+      typealias Failure = Denied
 
       enum Event: Codable { case freed(item: String) }
 
@@ -96,38 +97,38 @@ struct PackageTemplate {
       let owner: PublicKey
 
       /// Every replica runs this for each command. A throw undoes all that the command did.
-      func apply(_ command: Command, in tx: inout Transaction) throws(Denied) -> Done {
+      func apply(_ command: Command, in tx: inout Transaction) throws -> Done {
         switch command {
         case .add(let name):
-          guard tx.sender == owner else { throw .forbidden }
-          guard (1...64).contains(name.utf8.count) else { throw .invalid }
-          guard tx[Self.items[name]] == nil else { throw .taken }
-          tx[Self.items[name]] = Item()
+          guard tx.sender == owner else { throw Denied.forbidden }
+          guard (1...64).contains(name.utf8.count) else { throw Denied.invalid }
+          guard try tx[Self.items[name]] == nil else { throw Denied.taken }
+          try tx.set(Self.items[name], to: Item())
         case .reserve(let name, let days):
-          guard (1...30).contains(days) else { throw .invalid }
-          guard let item = tx[Self.items[name]] else { throw .unknown }
-          guard item.holder == nil else { throw .taken }
+          guard (1...30).contains(days) else { throw Denied.invalid }
+          guard let item = try tx[Self.items[name]] else { throw Denied.unknown }
+          guard item.holder == nil else { throw Denied.taken }
           let until = tx.now + .days(days)
-          tx[Self.items[name]] = Item(holder: tx.sender, until: until)
-          tx.wake(at: until, with: name)
+          try tx.set(Self.items[name], to: Item(holder: tx.sender, until: until))
+          try tx.wake(at: until, with: name)
         case .release(let name):
-          guard tx[Self.items[name]]?.holder == tx.sender else { throw .forbidden }
-          free(name, in: &tx)
+          guard try tx[Self.items[name]]?.holder == tx.sender else { throw Denied.forbidden }
+          try free(name, in: &tx)
         }
         return Done()
       }
 
       /// Ends a reservation. Alarms can't be cancelled, so the item may have been reserved again.
-      func wake(_ name: String, in tx: inout Transaction) {
-        guard tx[Self.items[name]]?.until ?? .distantFuture <= tx.now else { return }
-        free(name, in: &tx)
+      func wake(_ name: String, in tx: inout Transaction) throws {
+        guard try tx[Self.items[name]]?.until ?? .distantFuture <= tx.now else { return }
+        try free(name, in: &tx)
       }
 
       func mayReceive(_ event: Event, by reader: PublicKey, in state: Snapshot) -> Bool { true }
 
-      private func free(_ name: String, in tx: inout Transaction) {
-        tx[Self.items[name]] = Item()
-        tx.emit(.freed(item: name))
+      private func free(_ name: String, in tx: inout Transaction) throws {
+        try tx.set(Self.items[name], to: Item())
+        try tx.emit(.freed(item: name))
       }
     }
     """#
@@ -221,7 +222,7 @@ struct PackageTemplate {
     `swift test` runs a unit test and an attack. Now delete this line from `wake`, and run it again:
 
     ```swift
-    guard tx[Self.items[name]]?.until ?? .distantFuture <= tx.now else { return }
+    guard try tx[Self.items[name]]?.until ?? .distantFuture <= tx.now else { return }
     ```
 
     The unit test still passes. The attack finds that the alarm of a released reservation ends the next one, and prints

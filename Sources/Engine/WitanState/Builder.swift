@@ -238,12 +238,19 @@ struct Builder {
     var weight =
       (left.height == height ? left.weight : Page.childWeight)
       + (right.height == height ? right.weight : Page.childWeight)
-    if weight > Page.capacity || right.depth == 1 {
+    let areHalves = right.depth <= 1
+    if weight > Page.capacity || areHalves {
       height += 1
       weight = 2 * Page.childWeight
     }
     try right.height == height ? open(groups.count - 1) : close(groups.count - 1)
     try left.height == height ? open(groups.count - 2) : close(groups.count - 2)
+    // The weight of a small half would show the exact size of its entries. No join needs it.
+    if areHalves {
+      for item in items.suffix(2) {
+        for offset in Page.Link.weightBytes { scratch[item.payload.lowerBound + offset] = 0 }
+      }
+    }
     groups.removeLast()
     groups[groups.count - 1] = Group(
       start: left.start, height: height, weight: weight, isClosed: false, depth: left.depth)

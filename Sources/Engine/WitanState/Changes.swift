@@ -10,6 +10,8 @@ struct Changes: Sendable {
   private var savepoints: [ChangeLog.Position] = []
   private var keyCount = 0
   private var recordCount = 0
+  /// Those of the whole map, as it is after these changes.
+  private(set) var gaps = Gaps()
 
   var isEmpty: Bool { keyCount == 0 }
   var isInTransaction: Bool { !savepoints.isEmpty }
@@ -62,6 +64,7 @@ struct Changes: Sendable {
   // MARK: Writing
 
   mutating func set(_ key: UnsafeRawBufferPointer, to value: UnsafeRawBufferPointer?) {
+    gaps.recordChange(of: key, mayExist: value != nil)
     let previous = index.set(Sought(key), to: log.end, in: log)
     log.append(ChangeLog.Record(key: key, value: value, previous: previous))
     recordCount += 1
@@ -72,7 +75,9 @@ struct Changes: Sendable {
   /// A map that is never hashed would otherwise grow with each write to the same key.
   private mutating func dropReplacedRecords() {
     guard recordCount > 8 * keyCount + 1_024, !isInTransaction else { return }
-    exchange(&self, with: Changes()).visit { set($0.key, to: $0.value) }
+    let former = exchange(&self, with: Changes())
+    former.visit { set($0.key, to: $0.value) }
+    gaps = former.gaps
   }
 
   // MARK: Transactions
@@ -83,6 +88,7 @@ struct Changes: Sendable {
     guard let start = savepoints.popLast(), !keeping else { return dropReplacedRecords() }
     for position in log.positions(from: start).reversed() {
       log.withRecord(at: position) { [log] record in
+        gaps.recordChange(of: record.key, mayExist: true)
         index.undo(Sought(record.key), to: record.previous, in: log)
         recordCount -= 1
         if record.previous == nil { keyCount -= 1 }

@@ -21,6 +21,7 @@ public final class Page: Equatable, Sendable {
     let hasLinks: Bool
 
     static let size = 36
+    static let weightBytes = 33...34
 
     init(_ bytes: UnsafeRawBufferPointer) {
       digest = bytes.loadUnaligned(as: Digest.self)

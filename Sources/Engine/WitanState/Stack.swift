@@ -23,8 +23,8 @@ enum Half: UInt8, CaseIterable {
 /// change many entries in each of its leaves.
 ///
 /// A merge *drains* some adjacent runs into the next tree: each checkpoint moves their first
-/// entries there, in proportion to its own writes. Its work is therefore bounded, and all replicas
-/// have the same pages after each checkpoint.
+/// entries there, until they, or the leaves that they replace, are in proportion to its own writes.
+/// Its work is therefore bounded, and all replicas have the same pages after each checkpoint.
 ///
 /// A deletion removes its key from all trees at once. With markers for deleted keys, a range could
 /// need any number of pages to find one entry.
@@ -66,6 +66,13 @@ struct Stack {
     ) rethrows -> Bool {
       try count > threshold && treeWeight() > 2 * bytes
     }
+  }
+
+  /// The weights that one checkpoint may spend on a merge.
+  private struct Pace {
+    var entries: Int
+    /// Those of the next tree. Each tiny entry may replace a whole leaf.
+    var leaves: Int
   }
 
   /// The maximum number of trees, which bounds the cost of a read and the size of a proof.
@@ -160,9 +167,13 @@ struct Stack {
     longBytes = trees.count > 1 ? longBytes + writes.longBytes : 0
     guard let runThreshold else { return }
     beginMerges()
-    // Merges outrun the writes, and continue slowly without any. Long values count less: they may
-    // have begun a merge in which each entry replaces a leaf.
-    try continueMerges(by: writes.weight * 3 / 2 + writes.longBytes / 32 + 16 * runThreshold + 1)
+    // Merges outrun the writes, and continue slowly without any. The base has twice the weight of
+    // the runs that drain into it, so the leaves limit only a merge whose keys are spread unevenly.
+    let least = 16 * runThreshold + 1
+    try continueMerges(
+      at: Pace(
+        entries: writes.weight * 3 / 2 + writes.longBytes / 32 + least,
+        leaves: 4 * (writes.bytes + least)))
   }
 
   private func needsRun(for writes: Writes, threshold: Int) throws -> Bool {
@@ -233,28 +244,57 @@ struct Stack {
     }
   }
 
-  private mutating func continueMerges(by weight: Int) throws {
+  private mutating func continueMerges(at pace: Pace) throws {
     var first = 0
     for target in trees.indices where !trees[target].isDraining {
-      if first < target { try drain(first..<target, by: weight) }
+      if first < target { try drain(first..<target, at: pace) }
       first = target + 1
     }
     try removeEmptyTrees()
   }
 
   /// Moves the first entries of some runs into the next tree.
-  private mutating func drain(_ sources: Range<Int>, by weight: Int) throws {
+  private mutating func drain(_ sources: Range<Int>, at pace: Pace) throws {
     let tops = try trees[sources].compactMap { try $0.root.read(with: reader) }
     var cursor = try TreeCursor(KeyRange(), under: tops, reading: reader)
-    var left = weight
-    while left > 0, cursor.key != nil {
-      try apply(cursor.take(upTo: &left), toTreeAt: sources.upperBound)
+    let target = try trees[sources.upperBound].root.read(with: reader)
+    var left = pace
+    var edits = EditList()
+    // The first key beyond the leaves that are counted.
+    var nextLeaf: [UInt8]? = []
+    while left.entries > 0, cursor.key != nil {
+      if let target, let key = cursor.key, let start = nextLeaf, compare(key, start) >= 0 {
+        guard left.leaves > 0 else { break }
+        let leaf = try leaf(for: key, under: target)
+        left.leaves -= leaf.weight
+        nextLeaf = leaf.end
+      }
+      left.entries -= try cursor.moveEntry(to: &edits)
+      if edits.isFull {
+        try apply(exchange(&edits, with: EditList()), toTreeAt: sources.upperBound)
+      }
     }
+    try apply(edits, toTreeAt: sources.upperBound)
     for (index, top) in zip(sources, tops) {
       var rest = builder(forTreeAt: index)
       if let boundary = cursor.key { try rest.add(top, cutAt: boundary, keepingLower: false) }
       trees[index].root = try rest.finish()
     }
+  }
+
+  /// The weight of the leaf to which a key belongs, and the key at which the next leaf begins.
+  /// Reads no leaves.
+  private func leaf(for key: [UInt8], under node: Node) throws -> (weight: Int, end: [UInt8]?) {
+    let page = node.page
+    guard page.height > 0 else { return (page.weight, nil) }
+    let index = max(0, page.find(key).index)
+    let end = index + 1 < page.count ? page.key(at: index + 1) : nil
+    let link = page.withPayload(at: index) { Page.Link($0) }
+    guard link.height > 0, let child = try reader.child(index, of: node) else {
+      return (link.weight, end)
+    }
+    let inner = try leaf(for: key, under: child)
+    return (inner.weight, inner.end ?? end)
   }
 }
 

@@ -4,7 +4,9 @@ extension StateMap {
   public struct Cursor: Sendable {
     private let base: Root
     private let reader: PageReader
-    private let range: KeyRange
+    private let gaps: Gaps
+    /// A jump shortens it.
+    private var range: KeyRange
     /// The changes that aren't hashed, latest first, each with its next one in the range.
     private var layers: [(changes: Changes, next: Change?)]
     /// Nil before the first step.
@@ -14,6 +16,7 @@ extension StateMap {
     fileprivate init(_ map: StateMap, _ range: KeyRange) {
       base = map.base
       reader = map.reader
+      gaps = map.changes.gaps
       self.range = range
       layers = map.layers.reversed().filter { !$0.isEmpty }.map { ($0, nil) }
     }
@@ -30,8 +33,15 @@ extension StateMap {
 
     /// The next key, with its value unless that is in a page.
     private mutating func advance() throws(StateFault) -> (key: [UInt8], changed: [UInt8]?)? {
-      if hashed == nil { hashed = try base.cursor(over: range, with: reader) }
+      var skipped: (first: [UInt8], last: [UInt8], count: Int)?
+      defer {
+        if let (first, last, count) = skipped, count >= Gaps.leastSteps {
+          range.isDescending
+            ? gaps.add(from: last, through: first) : gaps.add(from: first, through: last)
+        }
+      }
       while true {
+        if hashed == nil { hashed = try base.cursor(over: range, with: reader) }
         if last != nil, hashed?.key == last { try hashed?.advance() }
         let stored = hashed?.key
         guard let change = nextChange(), stored.map({ range.order($0, change.key) >= 0 }) ?? true
@@ -41,7 +51,19 @@ extension StateMap {
         }
         last = change.key
         if let value = change.value { return (change.key, value) }
+        let count = (skipped?.count ?? 0) + 1
+        skipped = (skipped?.first ?? change.key, change.key, count)
+        if count.isMultiple(of: Gaps.leastSteps), let gap = gaps.gap(around: change.key) {
+          jump(over: gap)
+        }
       }
+    }
+
+    /// Begins again at the far end of a gap.
+    private mutating func jump(over gap: Gaps.Gap) {
+      if range.isDescending { range.end = gap.start } else { range.start = gap.end }
+      hashed = nil
+      last = nil
     }
 
     /// The latest change of the next key in the range that has any.

@@ -109,20 +109,18 @@ struct TreeCursor: Sendable {
     }
   }
 
-  /// Takes entries until they have used up a weight, or the list is full.
-  mutating func take(upTo weight: inout Int) throws(StateFault) -> EditList {
-    var list = EditList()
-    while weight > 0, !list.isFull, let (leaf, index) = entry {
-      let kind: EditList.Kind =
-        leaf.page.isLink(at: index) ? .link(leaf.resident?.child(index)) : .value
-      key?.withUnsafeBytes { key in
-        leaf.page.withPayload(at: index) { payload in
-          list.append(kind, key: key, payload: payload)
-          weight -= Page.weight(key: key.count, payload: payload.count)
-        }
+  /// Adds the present entry to a list, advances, and returns the entry's weight.
+  mutating func moveEntry(to list: inout EditList) throws(StateFault) -> Int {
+    guard let (leaf, index) = entry else { return 0 }
+    let kind: EditList.Kind =
+      leaf.page.isLink(at: index) ? .link(leaf.resident?.child(index)) : .value
+    let weight = key?.withUnsafeBytes { key in
+      leaf.page.withPayload(at: index) { payload in
+        list.append(kind, key: key, payload: payload)
+        return Page.weight(key: key.count, payload: payload.count)
       }
-      try advance()
     }
-    return list
+    try advance()
+    return weight ?? 0
   }
 }

@@ -25,11 +25,11 @@ public struct KeyValueStore: ReplicatedApplication {
 
   public init() {}
 
-  public func apply(_ command: Command, in tx: inout Transaction) -> [UInt8]? {
+  public func apply(_ command: Command, in tx: inout Transaction) throws -> [UInt8]? {
     let (key, value) = command.entry
-    let previous: [UInt8]? = if case .swap = command { tx[Self.values[key]] } else { nil }
-    tx[Self.values[key]] = value
-    tx.emit(key)
+    let previous: [UInt8]? = if case .swap = command { try tx[Self.values[key]] } else { nil }
+    try tx.set(Self.values[key], to: value)
+    try tx.emit(key)
     return previous
   }
 

@@ -319,8 +319,7 @@ function repliesIn(result) {
   for (const reader = new Reader(result); !reader.isAtEnd;) {
     const status = reader.number(1)
     const value = status < 3 && decode(reader.text())
-    // A deferred call has changed nothing: its block had too little budget left.
-    if (status == 1 || status == 2) throw Object.assign(new Refused(value), { isDeferred: status == 2 && 'deferred' in value })
+    if (status == 1 || status == 2) throw new Refused(value)
     if (status == 0) replies.push(value)
   }
   return replies
@@ -577,10 +576,7 @@ export class Client {
     for await (const _ of attempts(signal)) {
       const { status, body } = await this.#post('requests?', join([1, 32], request), signal)
       if (status == 200) {
-        const call = await this.network.verifyReceipt(body, request).catch(error => {
-          if (!error.isDeferred) throw error
-        })
-        if (!call) return this.#execute(operations, signal)
+        const call = await this.network.verifyReceipt(body, request)
         this.#seen = larger(this.#seen, call.block)
         return { ...call, reply: call.replies?.at(-1) }
       }

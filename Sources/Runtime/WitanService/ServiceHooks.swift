@@ -6,10 +6,10 @@ import WitanNode
 ///
 /// ```swift
 /// var hooks = ServiceHooks<Bank>()
-/// hooks.gauges = [.init("bank_supply", "All money.") { $0[Bank.supply, default: 0] }]
+/// hooks.gauges = [.init("bank_supply", "All money.") { try $0[Bank.supply, default: 0] }]
 /// hooks.methods = { service in
 ///   let supply = RPCMethod("bank_getSupply", "All money.", returns: .count) { _ in
-///     .count(try service.read { $0[Bank.supply, default: 0] })
+///     .count(try service.read { try $0[Bank.supply, default: 0] })
 ///   }
 ///   return [supply]
 /// }

@@ -70,7 +70,9 @@ import WitanTesting
   @Test func `without a quorum, a call ends with its time or its task`() async throws {
     try await withLocalNetwork(Bank(administrator: admin.key)) { network in
       for index in 0..<4 { try await network.stop(index) }
-      await #expect(throws: Diagnostic.self) { try await network.nodes[0].read { $0[Bank.supply] } }
+      await #expect(throws: Diagnostic.self) {
+        try await network.nodes[0].read { try $0[Bank.supply] }
+      }
       let key = admin.secret
       let client = try network.client(key)
       let hasty = try ApplicationClient<Bank>(

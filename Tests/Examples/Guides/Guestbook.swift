@@ -5,8 +5,8 @@ struct Guestbook: ReplicatedApplication {
   static let settings = Settings(name: "guestbook")
   static let lines = Table<PublicKey, String>("lines", .public)
 
-  func apply(_ line: String, in tx: inout Transaction) -> Done {
-    tx[Self.lines[tx.sender]] = "\(tx.now): \(line)"
+  func apply(_ line: String, in tx: inout Transaction) throws -> Done {
+    try tx.set(Self.lines[tx.sender], to: "\(tx.now): \(line)")
     return Done()
   }
 }

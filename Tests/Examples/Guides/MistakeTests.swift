@@ -6,6 +6,8 @@ import WitanTesting
 
 /// The bank with one planted mistake.
 private struct FlawedBank: ReplicatedApplication {
+  typealias Failure = Bank.Denied
+
   static let settings = Settings(name: "bank")
 
   /// The raw value is a part of the expected explanation.
@@ -49,81 +51,86 @@ private struct FlawedBank: ReplicatedApplication {
   static let escrows = Table<UInt64, Escrow>("escrows")
   let flaw: Flaw?
 
-  func apply(_ command: Command, in tx: inout Transaction) throws(Bank.Denied) -> Bank.Reply {
-    let own = tx[Bank.balances[tx.sender], default: 0]
+  func apply(_ command: Command, in tx: inout Transaction) throws -> Bank.Reply {
+    let own = try tx[Bank.balances[tx.sender], default: 0]
     switch command {
     case .mint(let payee, let amount):
-      guard tx.sender == admin.key || flaw == .anyoneMints else { throw .notAdministrator }
-      guard amount <= .max - tx[Bank.supply, default: 0] || flaw == .overflow else {
-        throw .invalidAmount
+      guard tx.sender == admin.key || flaw == .anyoneMints else {
+        throw Bank.Denied.notAdministrator
       }
-      tx[Bank.supply, default: 0] += amount
-      tx[Bank.balances[payee], default: 0] += amount
+      guard try amount <= .max - tx[Bank.supply, default: 0] || flaw == .overflow else {
+        throw Bank.Denied.invalidAmount
+      }
+      try tx.update(Bank.supply, default: 0) { $0 += amount }
+      try tx.update(Bank.balances[payee], default: 0) { $0 += amount }
     case .transfer(let payee, let amount):
-      guard amount > 0, amount <= own else { throw .invalidAmount }
-      let before = tx[Bank.balances[payee], default: 0]
-      tx[Bank.balances[tx.sender]] = own - amount
-      tx[Bank.balances[payee]] =
-        (flaw == .selfTransfer ? before : tx[Bank.balances[payee], default: 0]) &+ amount
-      tx.emit(Bank.Event(cause: .transfer, from: tx.sender, to: payee, amount: amount))
-      record(payee, in: &tx)
+      guard amount > 0, amount <= own else { throw Bank.Denied.invalidAmount }
+      let before = try tx[Bank.balances[payee], default: 0]
+      try tx.set(Bank.balances[tx.sender], to: own - amount)
+      try tx.set(
+        Bank.balances[payee],
+        to: (flaw == .selfTransfer ? before : tx[Bank.balances[payee], default: 0]) &+ amount)
+      try tx.emit(Bank.Event(cause: .transfer, from: tx.sender, to: payee, amount: amount))
+      try record(payee, in: &tx)
     case .escrow(let payee, let amount, let duration):
       guard amount > 0, amount <= own, duration >= .hours(1), duration <= .days(365) else {
-        throw .invalidAmount
+        throw Bank.Denied.invalidAmount
       }
-      tx[Bank.balances[tx.sender]] = own - amount
-      tx[Bank.lastID, default: 0] += 1
-      let escrow = Escrow(
+      try tx.set(Bank.balances[tx.sender], to: own - amount)
+      try tx.update(Bank.lastID, default: 0) { $0 += 1 }
+      let escrow = try Escrow(
         id: tx[Bank.lastID, default: 0], payer: tx.sender, payee: payee, amount: amount,
         expiry: tx.now + duration)
-      tx[Self.escrows[escrow.id]] = escrow
+      try tx.set(Self.escrows[escrow.id], to: escrow)
       if flaw != .forgottenAlarm {
-        tx.wake(
+        try tx.wake(
           at: flaw == .earlyRefund ? Timestamp(since1970: duration) : escrow.expiry, with: escrow)
       }
       return .held(id: escrow.id)
     case .release(let id):
-      guard let escrow = tx[Self.escrows[id]], escrow.payer == tx.sender || flaw == .anyoneReleases
-      else { throw .noSuchEscrow }
-      tx[Self.escrows[id]] = nil
-      tx[Bank.balances[escrow.payee], default: 0] += escrow.amount
+      guard let escrow = try tx[Self.escrows[id]],
+        escrow.payer == tx.sender || flaw == .anyoneReleases
+      else { throw Bank.Denied.noSuchEscrow }
+      try tx.delete(Self.escrows[id])
+      try tx.update(Bank.balances[escrow.payee], default: 0) { $0 += escrow.amount }
     }
     return .done
   }
 
-  private func record(_ payee: PublicKey, in tx: inout Transaction) {
+  private func record(_ payee: PublicKey, in tx: inout Transaction) throws {
     // A set itself is stored in order.
     let set = Row<Set<PublicKey>>("set")
-    tx[set, default: []].insert(payee)
+    try tx.update(set, default: []) { $0.insert(payee) }
     switch flaw {
-    case .setOrder: tx[Row<[PublicKey]>("payees")] = Array(tx[set, default: []])
-    case .clock: tx[Row<Date>("last transfer")] = Date()
-    case .hashValue: tx[Row<Int>("reference")] = payee.hashValue
-    case .sharedName: tx[Table<PublicKey, String>("balances")[payee], default: ""] += "paid"
+    case .setOrder: try tx.set(Row<[PublicKey]>("payees"), to: Array(tx[set, default: []]))
+    case .clock: try tx.set(Row<Date>("last transfer"), to: Date())
+    case .hashValue: try tx.set(Row<Int>("reference"), to: payee.hashValue)
+    case .sharedName:
+      try tx.update(Table<PublicKey, String>("balances")[payee], default: "") { $0 += "paid" }
     default: break
     }
   }
 
-  func wake(_ escrow: Escrow, in tx: inout Transaction) {
-    if flaw == .restlessAlarm { tx.wake(at: escrow.expiry, with: escrow) }
-    guard tx[Self.escrows[escrow.id]] != nil || flaw == .refundedAfterRelease else { return }
-    if flaw != .refundedRepeatedly { tx[Self.escrows[escrow.id]] = nil }
-    tx[Bank.balances[escrow.payer], default: 0] &+= escrow.amount
+  func wake(_ escrow: Escrow, in tx: inout Transaction) throws {
+    if flaw == .restlessAlarm { try tx.wake(at: escrow.expiry, with: escrow) }
+    guard try tx[Self.escrows[escrow.id]] != nil || flaw == .refundedAfterRelease else { return }
+    if flaw != .refundedRepeatedly { try tx.delete(Self.escrows[escrow.id]) }
+    try tx.update(Bank.balances[escrow.payer], default: 0) { $0 &+= escrow.amount }
   }
 
   /// The payers of the reader's first escrows.
-  func answer(_ count: Int, for reader: PublicKey, in state: Snapshot) throws(Bank.Denied)
+  func answer(_ count: Int, for reader: PublicKey, in state: Snapshot) throws
     -> [PublicKey]
   {
     if flaw == .randomAnswer { return Array(repeating: reader, count: .random(in: 0...9)) }
-    return state[Self.escrows.all].map(\.value.payer).prefix(
+    return try state[Self.escrows.all].map(\.value.payer).prefix(
       flaw == .negativeCount ? count : max(0, count)
     )
     .filter { $0 == reader || flaw == .revealingAnswer }
   }
 
-  func mayRead(_ rows: RowRange, by reader: PublicKey, in state: Snapshot) -> Bool {
-    rows.key(in: Bank.balances) == reader
+  func mayRead(_ rows: RowRange, by reader: PublicKey, in state: Snapshot) throws -> Bool {
+    try rows.key(in: Bank.balances) == reader
       || flaw == .customersReadAll && state[Bank.balances[reader]] != nil
       || flaw == .strangersRead && rows.areWithin(Self.escrows.all)
   }

@@ -11,8 +11,8 @@ import WitanTesting
       static let settings = Settings(name: "guestbook")
       static let lines = Table<PublicKey, String>("lines", .public)
 
-      func apply(_ line: String, in tx: inout Transaction) -> Done {
-        tx[Self.lines[tx.sender]] = "\(Date()): \(line)"
+      func apply(_ line: String, in tx: inout Transaction) throws -> Done {
+        try tx.set(Self.lines[tx.sender], to: "\(Date()): \(line)")
         return Done()
       }
     }

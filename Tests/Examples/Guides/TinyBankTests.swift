@@ -8,20 +8,21 @@ struct TinyBank: ReplicatedApplication {
 
   enum Command: Codable { case transfer(to: PublicKey, amount: UInt64) }
   enum Denied: String, Codable, Error { case insufficient, sameAccount }
+  typealias Failure = Denied
 
   let founder: PublicKey
 
-  func start(in tx: inout Transaction) { tx[Self.balances[founder]] = 100 }
+  func start(in tx: inout Transaction) throws { try tx.set(Self.balances[founder], to: 100) }
 
-  func apply(_ command: Command, in tx: inout Transaction) throws(Denied) -> Done {
+  func apply(_ command: Command, in tx: inout Transaction) throws -> Done {
     switch command {
     case .transfer(let payee, let amount):
-      guard payee != tx.sender else { throw .sameAccount }
-      let senderBalance = tx[Self.balances[tx.sender], default: 0]
-      let payeeBalance = tx[Self.balances[payee], default: 0]
-      guard amount <= senderBalance else { throw .insufficient }
-      tx[Self.balances[tx.sender]] = senderBalance - amount
-      tx[Self.balances[payee]] = payeeBalance + amount
+      guard payee != tx.sender else { throw Denied.sameAccount }
+      let senderBalance = try tx[Self.balances[tx.sender], default: 0]
+      let payeeBalance = try tx[Self.balances[payee], default: 0]
+      guard amount <= senderBalance else { throw Denied.insufficient }
+      try tx.set(Self.balances[tx.sender], to: senderBalance - amount)
+      try tx.set(Self.balances[payee], to: payeeBalance + amount)
     }
     return Done()
   }

@@ -6,8 +6,8 @@ struct FirstShop: ReplicatedApplication {
   static let settings = Settings(name: "shop")
   static let euros = Table<UInt8, Int>("prices", .public)
 
-  func apply(_ command: Command, in tx: inout Transaction) -> Done {
-    if case .price(let item, let euros) = command { tx[Self.euros[item]] = Int(euros) }
+  func apply(_ command: Command, in tx: inout Transaction) throws -> Done {
+    if case .price(let item, let euros) = command { try tx.set(Self.euros[item], to: Int(euros)) }
     return Done()
   }
 }
@@ -18,17 +18,21 @@ struct Shop: ReplicatedApplication {
   static let prices = Table<UInt8, Int>("prices", .public)
   let former = FirstShop()
 
-  func migrate(in tx: inout Transaction) {
-    for (item, euros) in tx[FirstShop.euros.all] { tx[Self.prices[item]] = 100 * euros }
+  func migrate(in tx: inout Transaction) throws {
+    for (item, euros) in try tx[FirstShop.euros.all] {
+      try tx.set(Self.prices[item], to: 100 * euros)
+    }
   }
 
-  func apply(_ command: Command, in tx: inout Transaction) -> Done {
+  func apply(_ command: Command, in tx: inout Transaction) throws -> Done {
     switch command {
-    case .price(let item, let euros): tx[Self.prices[item]] = 100 * Int(euros)
-    case .discount(let item): tx[Self.prices[item]] = tx[Self.prices[item]].map { $0 / 2 }
+    case .price(let item, let euros): try tx.set(Self.prices[item], to: 100 * Int(euros))
+    case .discount(let item): try tx.update(Self.prices[item]) { $0 /= 2 }
     }
     return Done()
   }
+
+  func mayRead(_ rows: RowRange, by reader: PublicKey, in state: Snapshot) -> Bool { false }
 }
 
 private struct FlawedShop: ReplicatedApplication {
@@ -44,19 +48,23 @@ private struct FlawedShop: ReplicatedApplication {
   let former = FirstShop()
   let flaw: Flaw
 
-  func migrate(in tx: inout Transaction) {
-    for (item, euros) in tx[Shop.prices.all] where flaw != .noMigration {
-      tx[Shop.prices[item]] = 100 * (flaw == .randomMigration ? .random(in: 0...1_000_000) : euros)
-      if flaw == .lostPrices { tx[Shop.prices[item]] = nil }
-      if flaw == .otherType { _ = tx[Table<UInt8, String>("prices", .public)[item]] }
+  func migrate(in tx: inout Transaction) throws {
+    for (item, euros) in try tx[Shop.prices.all] where flaw != .noMigration {
+      try tx.set(
+        Shop.prices[item], to: 100 * (flaw == .randomMigration ? .random(in: 0...1_000_000) : euros)
+      )
+      if flaw == .lostPrices { try tx.delete(Shop.prices[item]) }
+      if flaw == .otherType { _ = try tx[Table<UInt8, String>("prices", .public)[item]] }
     }
   }
 
-  func apply(_ command: Shop.Command, in tx: inout Transaction) -> Done {
+  func apply(_ command: Shop.Command, in tx: inout Transaction) throws -> Done {
     guard case .price(let item, let euros) = command else { return Done() }
-    tx[Shop.prices[item]] = Int(euros) * 100
+    try tx.set(Shop.prices[item], to: Int(euros) * 100)
     return Done()
   }
+
+  func mayRead(_ rows: RowRange, by reader: PublicKey, in state: Snapshot) -> Bool { false }
 }
 
 @Suite(.property { $0.isSaving = false })

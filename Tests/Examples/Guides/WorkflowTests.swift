@@ -4,6 +4,8 @@ import WitanTesting
 
 /// The registry with one mistake at the end of a workflow.
 private struct FlawedRegistry: ReplicatedApplication {
+  typealias Failure = Registry.Denied
+
   /// The raw value is the number of steps that it needs.
   enum Flaw: Int, CaseIterable {
     case indexIsOpen = 2
@@ -16,25 +18,27 @@ private struct FlawedRegistry: ReplicatedApplication {
   static let settings = Registry.settings
   let flaw: Flaw
 
-  func apply(_ command: Registry.Command, in tx: inout Transaction) throws(Registry.Denied)
+  func apply(_ command: Registry.Command, in tx: inout Transaction) throws
     -> Registry.Status?
   {
     guard case .approve(let name, let version) = command, case let id = Pair(name, version),
-      let release = tx[Registry.releases[id]], release.status == .pending
+      let release = try tx[Registry.releases[id]], release.status == .pending
     else { return try Registry().apply(command, in: &tx[as: Registry.self]) }
     if flaw == .longVersionTraps { _ = Int.max - 1 + version.count }
-    let isEnough = release.approvers.count + 1 >= tx[Registry.namespaces[name]]?.threshold ?? 0
+    let isEnough = try release.approvers.count + 1 >= tx[Registry.namespaces[name]]?.threshold ?? 0
     if flaw != .approvalCountsTwice || !release.approvers.contains(tx.sender) {
       let status = try Registry().apply(command, in: &tx[as: Registry.self])
       guard flaw == .dismissedMemberApproves, status == .pending else { return status }
     }
-    if isEnough { tx[Registry.releases[id]]?.status = .embargoed }
+    if isEnough { try tx.update(Registry.releases[id]) { $0.status = .embargoed } }
     return isEnough ? .embargoed : .pending
   }
 
-  func wake(_ id: Registry.Release.ID, in tx: inout Transaction) {
-    if flaw == .revokedIsPublished { tx[Registry.releases[id]]?.status = .embargoed }
-    Registry().wake(id, in: &tx[as: Registry.self])
+  func wake(_ id: Registry.Release.ID, in tx: inout Transaction) throws {
+    if flaw == .revokedIsPublished {
+      try tx.update(Registry.releases[id]) { $0.status = .embargoed }
+    }
+    try Registry().wake(id, in: &tx[as: Registry.self])
   }
 
   func mayRead(_ rows: RowRange, by reader: PublicKey, in state: Snapshot) -> Bool {
@@ -65,8 +69,8 @@ private struct Safe: ReplicatedApplication {
 
   static let settings = Settings(name: "safe")
 
-  func apply(_ code: UInt64, in tx: inout Transaction) -> Done {
-    tx.emit(code == 7_319_546 ? .opened : .tried)
+  func apply(_ code: UInt64, in tx: inout Transaction) throws -> Done {
+    try tx.emit(code == 7_319_546 ? .opened : .tried)
     return Done()
   }
 

@@ -89,7 +89,8 @@ enum ApplicationBenchmarks {
     var store = try Deployment(KeyValueStore())
     try KeyValueStore().transact(on: &store.state) { tx in
       for number in million {
-        tx[KeyValueStore.values[Array("load \(number)".utf8)]] = .init(repeating: 1, count: 128)
+        try tx.set(
+          KeyValueStore.values[Array("load \(number)".utf8)], to: .init(repeating: 1, count: 128))
       }
     }
     try store.state.commit()
@@ -159,8 +160,8 @@ enum ApplicationBenchmarks {
   ) throws -> Value {
     var bank = try Deployment(Bank(administrator: key(9).publicKey))
     try Bank(administrator: key(9).publicKey).transact(on: &bank.state) { tx in
-      for number in accounts { tx[Bank.balances[account(number)]] = 1 << 20 }
-      tx[Bank.supply] = UInt64(accounts.count) << 20
+      for number in accounts { try tx.set(Bank.balances[account(number)], to: 1 << 20) }
+      try tx.set(Bank.supply, to: UInt64(accounts.count) << 20)
     }
     try bank.state.commit()
     return try withNodes(of: bank) { genesis, peers in

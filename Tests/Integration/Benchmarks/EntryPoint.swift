@@ -7,7 +7,8 @@ enum EntryPoint {
 
   private static let all =
     ProofBenchmarks.all + LedgerBenchmarks.all + SimulationBenchmarks.all + RollupBenchmarks.all
-    + EventBenchmarks.all + ApplicationBenchmarks.all + IndexBenchmarks.all + StateBenchmarks.all
+    + EventBenchmarks.all + ApplicationBenchmarks.all + IndexBenchmarks.all + BudgetBenchmarks.all
+    + StateBenchmarks.all
 
   /// Measurements whose results are tables.
   private static let studies:

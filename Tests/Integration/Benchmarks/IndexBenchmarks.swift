@@ -13,9 +13,9 @@ enum IndexBenchmarks {
     static let files = Table<UInt64, File>("files", .public).indexed(by: \.digest, "digest")
     static let settings = Settings(name: "files", tables: [files])
 
-    func apply(_ numbers: Range<UInt64>, in tx: inout Transaction) -> Done {
+    func apply(_ numbers: Range<UInt64>, in tx: inout Transaction) throws -> Done {
       for number in numbers {
-        tx[Self.files[number]] = File(digest: SHA256.hash(number.encoded), size: number)
+        try tx.set(Self.files[number], to: File(digest: SHA256.hash(number.encoded), size: number))
       }
       return Done()
     }
@@ -42,22 +42,23 @@ enum IndexBenchmarks {
 
   /// The two take turns, each with other rows.
   private static func compare(in state: Snapshot) throws -> (value: Double, yardstick: Double?) {
-    func time(of lookUp: (UInt64, Digest) -> [Files.File]) throws -> Double {
+    func time(of lookUp: (UInt64, Digest) throws -> [Files.File]) throws -> Double {
       let wanted = (0..<20_000).map { _ in UInt64.random(in: 0..<1_000_000) }.map {
         ($0, SHA256.hash($0.encoded))
       }
       var found = 0
       let seconds = Stopwatch.thread.seconds {
-        found = wanted.count { lookUp($0, $1).last?.size == $0 }
+        found = wanted.count { (try? lookUp($0, $1))?.last?.size == $0 }
       }
       try require(found == wanted.count, "a row wasn't found")
       return seconds / Double(found)
     }
     let turns = try (0..<7).map { _ in
       (
-        index: try time { _, digest in state[Files.files[where: \.digest, is: digest]].map(\.value)
+        index: try time { _, digest in
+          try state[Files.files[where: \.digest, is: digest]].map(\.value)
         },
-        key: try time { number, _ in state[Files.files[number]].map { [$0] } ?? [] }
+        key: try time { number, _ in try state[Files.files[number]].map { [$0] } ?? [] }
       )
     }
     return (turns.map(\.index).median, turns.map(\.key).median)

@@ -12,9 +12,9 @@ private struct Counter: ReplicatedApplication {
   static let settings = Settings(name: "counter")
   static let counts = Table<String, Int>("counts", .public)
 
-  func apply(_ name: String, in tx: inout Transaction) -> Int {
-    tx[Self.counts[name], default: 0] += 1
-    return tx[Self.counts[name], default: 0]
+  func apply(_ name: String, in tx: inout Transaction) throws -> Int {
+    try tx.update(Self.counts[name], default: 0) { $0 += 1 }
+    return try tx[Self.counts[name], default: 0]
   }
 }
 

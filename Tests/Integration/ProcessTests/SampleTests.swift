@@ -44,7 +44,7 @@ struct SampleTests {
       try await Task.sleep(for: .milliseconds(20))
     }
     try #require(node.status.executed >= 6 && !node.status.isRejoining)
-    let values = try await node.read { $0[KeyValueStore.values.all].map(\.value) }
+    let values = try await node.read { try $0[KeyValueStore.values.all].map(\.value) }
     #expect(values == (1...6).map { Array("value\($0)".utf8) })
     running.cancel()
     try await running.value

@@ -203,8 +203,8 @@ private final class StateWriter: Sendable {
       let root = try #require(recovery.foundation).summary.applicationRoot
       let pages = folder.digests(after: .zero, limit: 1 << 20).compactMap(folder.page)
       let store = Snapshot(StateMap(root: root, in: MemoryPages(pages)))
-      let lost = acknowledged.enter { $0 }.filter {
-        store[KeyValueStore.values[Self.key($0)]] != Self.value($0, version: $1)
+      let lost = try acknowledged.enter { $0 }.filter {
+        try store[KeyValueStore.values[Self.key($0)]] != Self.value($0, version: $1)
       }
       #expect(lost.count == 0, "r\(index)")
     }

@@ -17,7 +17,7 @@ struct ModelAgreementTests {
     var network = try ValidatorNetwork(
       (0..<4).map { $0 < offline ? .offline : $0 < invalid ? .invalidBlocks : .correct }, seed: 1)
     try network.run(slots: 26)
-    let slots = network.contracts.snapshot[L1.blocks.all].map(\.value.header.slot.rawValue)
+    let slots = try network.contracts.snapshot[L1.blocks.all].map(\.value.header.slot.rawValue)
     let counts = [slots, model.events(.pendingBlock).map { UInt64($0.slot) }].map { slots in
       (0..<6).map { epoch in slots.count { $0 / 4 == epoch } }
     }

@@ -12,6 +12,7 @@ extension Bank {
 
 /// The revision of the bank that follows another one, possibly with a bug.
 struct Release<Former: ReplicatedApplication>: ReplicatedApplication, ProofPolicy, BlockPolicy {
+  typealias Failure = Bank.Denied
   typealias Event = Bank.Event
 
   static var settings: Settings {
@@ -24,24 +25,28 @@ struct Release<Former: ReplicatedApplication>: ReplicatedApplication, ProofPolic
   let firstWrongBlock = ProcessInfo.processInfo.environment["BUG"].flatMap { UInt64($0) }
 
   /// Each revision takes a fee from all large accounts.
-  func migrate(in tx: inout Transaction) {
-    let large = tx[Bank.balances.all].filter { $0.value > 1 << 30 }
-    for (owner, balance) in large { tx[Bank.balances[owner]] = balance - 1 }
-    tx[Bank.balances[bank.administrator], default: 0] += UInt64(large.count)
-    tx[Bank.migrations[Former.settings.revision]] = UInt64(large.count)
+  func migrate(in tx: inout Transaction) throws {
+    let large = try tx[Bank.balances.all].filter { $0.value > 1 << 30 }
+    for (owner, balance) in large { try tx.set(Bank.balances[owner], to: balance - 1) }
+    try tx.update(Bank.balances[bank.administrator], default: 0) { $0 += UInt64(large.count) }
+    try tx.set(Bank.migrations[Former.settings.revision], to: UInt64(large.count))
   }
 
-  func begin(_ block: BlockInput, in tx: inout Transaction) {
-    if tx.block.rawValue == firstWrongBlock { tx[Bank.balances[key("lucky").publicKey]] = 1 }
+  func begin(_ block: BlockInput, in tx: inout Transaction) throws {
+    if tx.block.rawValue == firstWrongBlock {
+      try tx.set(Bank.balances[key("lucky").publicKey], to: 1)
+    }
   }
 
-  func charge(_ request: Request, in tx: inout Transaction) throws(Bank.Denied) {}
+  func charge(_ request: Request, in tx: inout Transaction) {}
   func deadline(in state: Snapshot) -> Timestamp? { nil }
-  func start(in tx: inout Transaction) { bank.start(in: &tx[as: Bank.self]) }
-  func wake(_ id: UInt64, in tx: inout Transaction) { bank.wake(id, in: &tx[as: Bank.self]) }
+  func start(in tx: inout Transaction) throws { try bank.start(in: &tx[as: Bank.self]) }
+  func wake(_ id: UInt64, in tx: inout Transaction) throws {
+    try bank.wake(id, in: &tx[as: Bank.self])
+  }
   func claims(for command: Bank.Command) throws -> [Claim] { try bank.claims(for: command) }
 
-  func apply(_ command: Bank.Command, in tx: inout Transaction) throws(Bank.Denied) -> Bank.Reply {
+  func apply(_ command: Bank.Command, in tx: inout Transaction) throws -> Bank.Reply {
     try bank.apply(command, in: &tx[as: Bank.self])
   }
 

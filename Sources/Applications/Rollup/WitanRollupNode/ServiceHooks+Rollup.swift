@@ -11,10 +11,10 @@ extension ServiceHooks<L1> {
     hooks.methods = { [$0.getContracts, $0.getStakes] }
     hooks.gauges = [
       Gauge("witan_rollup_pending", "The head of the pending chain.") {
-        $0[L1.head]?.pending.rawValue ?? 0
+        try $0[L1.head]?.pending.rawValue ?? 0
       },
       Gauge("witan_rollup_proven", "The head of the proven chain.") {
-        $0[L1.head]?.proven.rawValue ?? 0
+        try $0[L1.head]?.proven.rawValue ?? 0
       },
     ]
     return hooks

@@ -83,7 +83,8 @@ public struct ValidatorNetwork {
   }
 
   private func blocks(after chain: PendingChain) -> [PendingBlock] {
-    contracts.snapshot[L1.blocks[from: chain.tip.number.next]].prefix(8).map(\.value)
+    (try? contracts.snapshot[L1.blocks[from: chain.tip.number.next], limit: 8].map(\.value))
+      ?? []
   }
 
   private mutating func start(_ index: Int, on chain: PendingChain) throws -> RollupValidator {
@@ -100,7 +101,7 @@ public struct ValidatorNetwork {
   public mutating func run(slots: UInt64) throws {
     for step in 0..<10 * slots {
       if step.isMultiple(of: 10) { try beginSlot() }
-      if Timestamp(now) >= contracts.application.deadline(in: contracts.snapshot) ?? 0 {
+      if try Timestamp(now) >= contracts.application.deadline(in: contracts.snapshot) ?? 0 {
         try contracts.begin(L1Block(height: contracts.clock.height.next, time: now))
       }
       for packet in draw.shuffled(exchange(&frames, with: [])) where roles[packet.to] != .offline {

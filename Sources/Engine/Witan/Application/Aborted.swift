@@ -1,4 +1,4 @@
-/// An error of a command or read that the application didn't throw itself. Nothing was changed.
+/// An error of a command or read, other than the application's own refusal. Nothing was changed.
 public enum Aborted: Error, Hashable, Codable, CustomStringConvertible {
   /// The replicas can't decode the command or query.
   case malformed
@@ -18,14 +18,12 @@ public enum Aborted: Error, Hashable, Codable, CustomStringConvertible {
   case noIndex(table: String)
   /// A reply, error, answer, event or alarm can't be encoded, or is too large.
   case tooLarge
-  /// The rows would exceed the network's ``Parameters/storageQuota``.
+  /// The rows and alarms would exceed the network's ``Parameters/storageQuota``.
   case overQuota
-  /// The command, alarm or query was stopped at this cost, which exceeds
-  /// ``Parameters/requestBudget``.
-  case overBudget(cost: Int, budget: Int)
-  /// Earlier requests have used up the block's budget. ``ClientEngine`` sends the command again by
-  /// itself.
-  case deferred
+  /// The transaction, alarm or query needs more than ``Parameters/requestBudget``.
+  case overBudget
+  /// The application threw an error that isn't of its type `Failure`.
+  case undeclaredError
   /// Events after the cursor are no longer kept. Those after `oldest` are.
   case eventsLost(oldest: EventCursor)
   /// The cursor is ahead of the network's events.
@@ -50,9 +48,9 @@ public enum Aborted: Error, Hashable, Codable, CustomStringConvertible {
       "'\(table)' has no index for this look-up; the revision in effect must declare one, and list the table in its settings"
     case .tooLarge: "a reply, error, answer, event or alarm \(limit)"
     case .overQuota: "the network's storage quota is used up; delete rows, or raise it"
-    case .overBudget(let cost, let budget):
-      "it was stopped at a cost of \(cost), and may cost \(budget); touch fewer rows, or raise request-budget"
-    case .deferred: "its block had too little budget left; send it again"
+    case .overBudget: "it exceeds its budget; touch fewer rows, or raise request-budget"
+    case .undeclaredError:
+      "the application threw an error that isn't its Failure; name the type of its errors with `typealias Failure`"
     case .eventsLost(let oldest):
       "the events up to \(oldest) are no longer kept; read the state, and continue from a later cursor"
     case .unknownCursor: "the network has no such event; use a cursor of this network"

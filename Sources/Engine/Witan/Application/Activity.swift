@@ -14,9 +14,14 @@ package struct Activity: Sendable, CustomStringConvertible {
     func text<Value: Decodable>(as _: Value.Type) -> String {
       (try? CBOR.decode(Value.self, from: bytes)).map { "\($0)" } ?? Hex.encode(bytes)
     }
-    let printable = text(as: type).utf8.prefix(300).map { (0x20...0x7E).contains($0) ? $0 : 0x3F }
-    return "block \(block), sender \(sender.hex): \(String(decoding: printable, as: UTF8.self))"
+    return "block \(block), sender \(sender.hex): \(printable(text(as: type)))"
   }
+}
+
+/// A value that a client may have chosen, as a short text that is safe in a log.
+func printable(_ value: some Any) -> String {
+  let bytes = "\(value)".utf8.prefix(300).map { (0x20...0x7E).contains($0) ? $0 : 0x3F }
+  return String(decoding: bytes, as: UTF8.self)
 }
 
 extension BlockInput {

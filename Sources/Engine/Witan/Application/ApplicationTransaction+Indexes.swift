@@ -2,19 +2,20 @@
 /// bypass them.
 extension ApplicationTransaction {
   /// Call it before the row is changed.
-  mutating func updateIndexes(ofRow key: [UInt8], to value: [UInt8]?) {
-    guard let table = indexedTables.first(where: { key.starts(with: $0.prefix) }),
-      state.meter.hasBudget
-    else { return }
-    // The host notices a page that can't be read.
-    let former = try? state.map.value(of: key)
-    state.meter.charge(bytes: key.count + (former?.count ?? 0))
+  mutating func updateIndexes(ofRow key: [UInt8], to value: [UInt8]?) throws(Aborted) {
+    guard let table = indexedTables.first(where: { key.starts(with: $0.prefix) }) else { return }
+    // The old row, and two entries of each index. If only changed entries were paid, a client could
+    // test its guesses of a private field.
+    try state.meter.charge(rows: 1 + 2 * table.indexes.count)
+    let former = try state.bytes(of: key)
     do {
       let old = try table.entries(ofRow: key, with: former)
       let new = try table.entries(ofRow: key, with: value)
-      for entry in old where !new.contains(entry) { put(entry, nil) }
-      for entry in new where !old.contains(entry) { put(entry, table.entryValue(ofRow: key)) }
-    } catch { state.fail(error) }
+      for entry in old where !new.contains(entry) { try put(entry, nil, isPaid: true) }
+      for entry in new where !old.contains(entry) {
+        try put(entry, table.entryValue(ofRow: key), isPaid: true)
+      }
+    } catch { throw state.meter.abort(error) }
   }
 
   /// Makes the indexes those that this revision declares. It writes only what differs, since
@@ -24,12 +25,12 @@ extension ApplicationTransaction {
       try removeStaleEntries(of: index)
     }
     for table in App.settings.indexedTables {
-      for index in table.indexes { put(index.prefix, []) }
+      for index in table.indexes { try put(index.prefix, []) }
       var rows = state.map.entries(withPrefix: table.prefix)
       while let (key, value) = try rows.next() {
         for entry in try table.entries(ofRow: key, with: value)
         where try state.map.value(of: entry) == nil {
-          put(entry, table.entryValue(ofRow: key))
+          try put(entry, table.entryValue(ofRow: key))
         }
       }
     }
@@ -42,7 +43,7 @@ extension ApplicationTransaction {
     while let (entry, keyLength) = try entries.next() {
       let key = prefix + entry.suffix(Int(keyLength.first ?? 0))
       let wanted = try table?.entries(ofRow: key, with: state.map.value(of: key)) ?? []
-      if !wanted.contains(entry) { put(entry, nil) }
+      if !wanted.contains(entry) { try put(entry, nil) }
     }
   }
 }

@@ -1,5 +1,8 @@
 /// The reads and writes of one command. They take effect together, or not at all. Within an
 /// ``ReplicatedApplication`` its name is `Transaction`.
+///
+/// Each access succeeds, or throws ``Aborted``, for example when the budget is used up. Let that
+/// error pass: the command is rolled back in any case, and each further access throws it again.
 public struct ApplicationTransaction<App: ReplicatedApplication> {
   /// The key that signed the command.
   public internal(set) var sender: PublicKey
@@ -12,7 +15,7 @@ public struct ApplicationTransaction<App: ReplicatedApplication> {
   /// The events and alarms of all commands of the request so far.
   private(set) var events: [App.Event] = []
   private var encodedEvents: [[UInt8]] = []
-  private var alarms: [PendingAlarm] = []
+  private var alarms: [(time: Timestamp, row: [UInt8])] = []
   private var hasPrivateChanges = false
   /// The storage quota, once it was read. Only commands are refused for it.
   private var quota: UInt64?
@@ -24,73 +27,92 @@ public struct ApplicationTransaction<App: ReplicatedApplication> {
   /// Those of the revision in effect, whichever application's code is running.
   var indexedTables: [TableLayout] = []
 
-  init(_ map: consuming StateMap, sender: PublicKey, now: Timestamp, block: SequenceNumber) {
-    state = Snapshot(map)
+  init(
+    _ map: consuming StateMap, sender: PublicKey, now: Timestamp, block: SequenceNumber, budget: Int
+  ) {
+    state = Snapshot(map, budget: budget)
     self.sender = sender
     self.now = now
     self.block = block
   }
 
-  /// The value of a row. Setting nil deletes it.
+  // MARK: Reading
+
   public subscript<Value>(row: Row<Value>) -> Value? {
-    get { state[row] }
-    set {
-      guard row.key.count <= StateMap.keyLimit else {
-        return state.fail(.keyTooLong(table: row.range.table))
-      }
-      if row.key[0] >= Access.private.rawValue { hasPrivateChanges = true }
-      guard let newValue else { return write(row.key, nil) }
-      guard let bytes = try? CBOR.encode(newValue), row.key.count + bytes.count <= Bounds.rowBytes
-      else { return state.fail(.unwritable(table: row.range.table)) }
-      write(row.key, bytes)
-    }
-  }
-
-  private mutating func write(_ key: [UInt8], _ value: [UInt8]?) {
-    if !indexedTables.isEmpty { updateIndexes(ofRow: key, to: value) }
-    put(key, value)
-  }
-
-  mutating func put(_ key: [UInt8], _ value: [UInt8]?) {
-    let bytes = key.count + (value?.count ?? 0)
-    guard state.meter.charge(bytes: bytes, changing: Meter.rowCost + bytes) else { return }
-    if quota == nil { quota = state.map.record(ReservedKey.quota()) ?? 0 }
-    if let quota, quota > 0 {
-      func size(_ value: [UInt8]?) -> UInt64 { value.map { UInt64(key.count + $0.count) } ?? 0 }
-      let before: UInt64 = state.map.record(ReservedKey.size()) ?? 0
-      let after = before - min(before, size(try? state.map.value(of: key))) + size(value)
-      if isCommand, after > max(before, quota) { return state.fail(.overQuota) }
-      state.map.put(ReservedKey.size(), after.encoded)
-    }
-    state.map.put(key, value)
+    get throws(Aborted) { try state[row] }
   }
 
   public subscript<Value>(row: Row<Value>, default value: @autoclosure () -> Value) -> Value {
-    get { self[row] ?? value() }
-    set { self[row] = newValue }
+    get throws(Aborted) { try state[row] ?? value() }
   }
 
-  /// The rows in order, as they are now. A loop over them may change the table.
-  public subscript<Key, Value>(rows: Rows<Key, Value>) -> AnySequence<(key: Key, value: Value)> {
-    state[rows]
+  /// The rows in order. Each of them counts against the budget, so give a limit if you need only
+  /// the first ones.
+  public subscript<Key, Value>(
+    rows: Rows<Key, Value>, limit limit: Int = .max
+  ) -> [(key: Key, value: Value)] {
+    get throws(Aborted) { try state[rows, limit: limit] }
+  }
+
+  // MARK: Writing
+
+  /// Writes a row, or deletes it if the value is nil.
+  public mutating func set<Value>(_ row: Row<Value>, to value: Value?) throws(Aborted) {
+    guard row.key.count <= StateMap.keyLimit else {
+      throw state.meter.abort(.keyTooLong(table: row.range.table))
+    }
+    var bytes: [UInt8]?
+    if let value {
+      bytes = try? CBOR.encode(value)
+      guard let size = bytes?.count, row.key.count + size <= Bounds.rowBytes else {
+        throw state.meter.abort(.unwritable(table: row.range.table))
+      }
+    }
+    if row.key[0] >= Access.private.rawValue { hasPrivateChanges = true }
+    if !indexedTables.isEmpty { try updateIndexes(ofRow: row.key, to: bytes) }
+    try put(row.key, bytes)
+  }
+
+  public mutating func delete<Value>(_ row: Row<Value>) throws(Aborted) { try set(row, to: nil) }
+
+  /// Changes a row, or the default if the row is absent, and returns the new value.
+  @discardableResult
+  public mutating func update<Value>(
+    _ row: Row<Value>, default initial: Value, _ change: (inout Value) throws -> Void
+  ) throws -> Value {
+    var value = try state[row] ?? initial
+    try change(&value)
+    try set(row, to: value)
+    return value
+  }
+
+  /// Changes a row if it exists, and returns the new value.
+  @discardableResult
+  public mutating func update<Value>(
+    _ row: Row<Value>, _ change: (inout Value) throws -> Void
+  ) throws -> Value? {
+    guard var value = try state[row] else { return nil }
+    try change(&value)
+    try set(row, to: value)
+    return value
   }
 
   /// Appends an event to the feed that clients follow.
-  public mutating func emit(_ event: App.Event) {
-    let bytes = keepsEvents ? encode(event) : []
-    guard state.meter.charge(bytes: bytes.count, changing: bytes.count) else { return }
+  public mutating func emit(_ event: App.Event) throws(Aborted) {
+    let bytes = keepsEvents ? try encode(event) : []
+    try state.meter.chargeWrite(bytes: bytes.count)
     events.append(event)
     if keepsEvents { encodedEvents.append(bytes) }
   }
 
-  /// Has ``ReplicatedApplication/wake(_:in:)`` called once, in the first later block at or after a
-  /// time. An idle network makes a block for it.
-  public mutating func wake(at time: Timestamp, with alarm: App.Alarm) {
-    let bytes = encode(alarm)
-    guard state.meter.charge(bytes: bytes.count, changing: Meter.rowCost + bytes.count) else {
-      return
-    }
-    alarms.append(PendingAlarm(time: time, sender: sender, value: bytes))
+  /// Has ``ReplicatedApplication/wake(_:in:)`` called in the first later block at or after a time.
+  /// An idle network makes a block for it.
+  public mutating func wake(at time: Timestamp, with alarm: App.Alarm) throws(Aborted) {
+    let row = try sender.bytes + encode(alarm)
+    let size = StoredAlarm.keyBytes + row.count
+    try state.meter.chargeWrite(bytes: size)
+    try changeStorage(from: nil, to: size)
+    alarms.append((time, row))
   }
 
   /// The same transaction for another application with the same events, so that a revision can pass
@@ -133,23 +155,47 @@ public struct ApplicationTransaction<App: ReplicatedApplication> {
 
   var keepsEvents = true
 
-  private func encode(_ value: some Encodable) -> [UInt8] {
+  private func encode(_ value: some Encodable) throws(Aborted) -> [UInt8] {
     // An ``EventBatch`` adds three levels.
-    if let bytes = try? CBOREncoder.encode(value, depth: 3), bytes.count <= Bounds.rowBytes {
-      return bytes
+    guard let bytes = try? CBOREncoder.encode(value, depth: 3), bytes.count <= Bounds.rowBytes
+    else { throw state.meter.abort(.tooLarge) }
+    return bytes
+  }
+
+  mutating func put(_ key: [UInt8], _ value: [UInt8]?, isPaid: Bool = false) throws(Aborted) {
+    try state.meter.chargeWrite(rows: isPaid ? 0 : 1, bytes: key.count + (value?.count ?? 0))
+    if storageQuota() > 0 {
+      try changeStorage(
+        from: state.bytes(of: key).map { key.count + $0.count },
+        to: value.map { key.count + $0.count })
     }
-    state.fail(.tooLarge)
-    return []
+    state.map.put(key, value)
+  }
+
+  private mutating func storageQuota() -> UInt64 {
+    if quota == nil { quota = state.map.record(ReservedKey.quota()) ?? 0 }
+    return quota ?? 0
+  }
+
+  /// Counts a row or an alarm against the storage quota, if there is one. Its size is nil while it
+  /// is absent.
+  mutating func changeStorage(from old: Int?, to new: Int?) throws(Aborted) {
+    let quota = storageQuota()
+    let freed = UInt64(old.map(Meter.space) ?? 0)
+    let taken = UInt64(new.map(Meter.space) ?? 0)
+    guard quota > 0, freed != taken else { return }
+    let before: UInt64 = state.map.record(ReservedKey.size()) ?? 0
+    let after = before - min(before, freed) + taken
+    if isCommand, after > max(before, quota) { throw state.meter.abort(.overQuota) }
+    state.map.put(ReservedKey.size(), after.encoded)
   }
 
   /// Rolls the changes of `body` back if it throws, or was aborted.
   mutating func attempt<Value>(_ body: (inout Self) throws -> Value) throws -> Value {
     let counts = (events.count, encodedEvents.count, alarms.count, hasPrivateChanges)
-    state.meter.beginCall()
     state.map.beginTransaction()
     do {
-      let value = try body(&self)
-      if let fault = state.fault { throw fault }
+      let value = try state.meter.call { try body(&self) }
       state.map.endTransaction(keeping: true)
       return value
     } catch {
@@ -158,7 +204,7 @@ public struct ApplicationTransaction<App: ReplicatedApplication> {
       encodedEvents.removeSubrange(counts.1...)
       alarms.removeSubrange(counts.2...)
       hasPrivateChanges = counts.3
-      throw state.takeFault() ?? error
+      throw error
     }
   }
 
@@ -167,7 +213,7 @@ public struct ApplicationTransaction<App: ReplicatedApplication> {
     guard hasPrivateChanges || !encodedEvents.isEmpty || !alarms.isEmpty else { return }
     var totals = state.map.totals
     totals.salt = SHA256.hash(totals.salt.bytes + salt.bytes)
-    for alarm in alarms { state.map.add(alarm, &totals) }
+    for (time, row) in alarms { state.map.addAlarm(row, at: time, &totals) }
     state.map.append(encodedEvents, in: block, at: now, keeping: keptEvents, &totals)
     state.map.totals = totals
   }

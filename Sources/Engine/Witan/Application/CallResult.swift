@@ -15,7 +15,8 @@ public enum CallResult: Hashable, Canonical {
   }
 
   init<Failure: Encodable>(_ error: any Error, of _: Failure.Type) {
-    self = (error as? Failure).map { CallResult($0) } ?? .aborted(error as? Aborted ?? .malformed)
+    self =
+      (error as? Failure).map { CallResult($0) } ?? .aborted(error as? Aborted ?? .undeclaredError)
     if case .success(let bytes) = self { self = .failure(bytes) }
   }
 
@@ -93,6 +94,13 @@ package enum Reading: Hashable, Codable, Sendable {
       writer.write(bytes: Array(operation.dropFirst()))
     }
     return writer.finish()
+  }
+}
+
+extension CBOR {
+  /// Decodes a client's command or query.
+  static func decodeCall<Value: Decodable>(_ bytes: [UInt8]) throws(Aborted) -> Value {
+    do { return try decodeStrictly(from: bytes) } catch { throw error as? Aborted ?? .malformed }
   }
 }
 

@@ -11,6 +11,7 @@ public struct Deployment: Sendable {
     let proofs: (any ProofPolicy)?
     let admission: (any AdmissionPolicy)?
     let blocks: (any BlockPolicy)?
+    let membership: (any MembershipPolicy)?
 
     static let missing = Revision(NoApplication())
 
@@ -20,6 +21,7 @@ public struct Deployment: Sendable {
       proofs = application as? any ProofPolicy
       admission = application as? any AdmissionPolicy
       blocks = application as? any BlockPolicy
+      membership = application as? any MembershipPolicy
     }
   }
 
@@ -36,6 +38,8 @@ public struct Deployment: Sendable {
   public private(set) var revision: Int
   /// The results of the last block.
   public private(set) var output = BlockOutput()
+  /// Names the oldest alarm that has failed, if there is one.
+  package private(set) var alarmProblem: String?
   /// Lets a simulation pass through years of the application's time in seconds.
   package var timeScale: TimeScale?
   /// Nil unless another thread watches the execution.
@@ -86,6 +90,14 @@ public struct Deployment: Sendable {
       throw InvalidRevision(
         description: "\(App.self) must have the same name and sharesRequests as \(App.Former.self)")
     }
+    let parts = App.optionalParts
+    let lost = App.Former.optionalParts.filter { !parts.contains($0) }
+    guard lost.isEmpty else {
+      throw InvalidRevision(
+        description:
+          "\(App.self) lacks \(lost.joined(separator: ", ")), which \(App.Former.self) has; a revision inherits nothing, so declare each again"
+      )
+    }
     let formerIndexes = former.indexedTables.flatMap(\.indexes)
     for index in own.indexedTables.flatMap(\.indexes) {
       // A client of the other revision would find nothing in it, and could even prove that.
@@ -118,6 +130,13 @@ public struct Deployment: Sendable {
     self.state = state
     revision = state.revision
     current = find(revision) ?? .missing
+    alarmProblem = state.alarmProblem
+  }
+
+  /// Calls a function of a policy with the present state. Nil if it throws.
+  private func ask<Value>(_ body: (Snapshot) throws -> Value?) -> Value? {
+    let state = snapshot
+    return try? state.meter.call { try body(state) }
   }
 
   // MARK: Revisions
@@ -181,19 +200,19 @@ public struct Deployment: Sendable {
   /// Whether a replica accepts a request from a client, apart from its claims.
   public func admits(_ request: Request) -> Bool {
     guard let policy = current.admission else { return true }
-    let state = snapshot
-    return policy.isPaid(request, in: state) && policy.admits(request, in: state)
+    return ask { try policy.isPaid(request, in: $0) && policy.admits(request, in: $0) } ?? false
   }
 
   /// Whether a replica may vote for a block, apart from its claims.
   public func validate(_ block: Block) -> Verdict {
     guard let policy = current.admission else { return .valid }
-    let state = snapshot
-    let verdict = policy.validate(block, in: state)
-    guard verdict == .valid, !block.requests.allSatisfy({ policy.admits($0, in: state) }) else {
-      return verdict
+    let verdict = ask { (state) -> Verdict? in
+      let verdict = try policy.validate(block, in: state)
+      guard verdict == .valid else { return verdict }
+      return try block.requests.allSatisfy { try policy.admits($0, in: state) } ? .valid : nil
     }
-    return .invalid(InvalidBlock(code: 2, "it contains a request that the application refuses"))
+    return verdict
+      ?? .invalid(InvalidBlock(code: 2, "it contains a request that the application refuses"))
   }
 
   /// The type of the claims; nil if no revision has any.
@@ -203,17 +222,11 @@ public struct Deployment: Sendable {
   }
 
   /// What these requests need from the solver, or nil.
-  ///
-  /// Replicas vote before they know whether a migration succeeds. Until then, the requests must
-  /// satisfy each revision that might execute them.
   public func requirement(
     for requests: [Request], under parameters: Parameters
   ) -> ProofRequirement? {
-    let later = isMigrationDue(under: parameters) ? steps(to: parameters) : []
-    guard current.proofs != nil || !later.isEmpty else { return nil }
-    let parts = ([current] + later).compactMap(\.proofs).flatMap { policy in
-      requests.compactMap { policy.requirement(for: $0, under: parameters) }
-    }
+    guard let policy = current.proofs else { return nil }
+    let parts = requests.compactMap { policy.requirement(for: $0, under: parameters) }
     return parts.isEmpty ? nil : ProofRequirement(joining: parts)
   }
 
@@ -247,6 +260,7 @@ public struct Deployment: Sendable {
     } else {
       current.rules.execute(block, on: &state, proofs: current.proofs, into: &output)
     }
+    if output.alarmCost > 0 { alarmProblem = state.alarmProblem }
     return output
   }
 
@@ -258,15 +272,18 @@ public struct Deployment: Sendable {
     guard old == 0 else { return }
     var rows: StateMap.Cursor = state.entries()
     var size: UInt64 = 0
+    let alarms = [ReservedKey.alarm(), ReservedKey.failedAlarm()]
     while let (key, value) = try? rows.next() {
-      if !RowRange(start: key, end: key).table.isEmpty { size += UInt64(key.count + value.count) }
+      guard !RowRange(start: key, end: key).table.isEmpty || alarms.contains(where: key.starts)
+      else { continue }
+      size += UInt64(Meter.space(for: key.count + value.count))
     }
     state.put(ReservedKey.size(), size.encoded)
   }
 
   /// The time of day at which the application needs a block, even without requests.
   public var deadline: Timestamp? {
-    let times = [current.rules.nextAlarm(in: state), current.blocks?.deadline(in: snapshot)]
+    let times = [state.alarmDeadline, current.blocks.flatMap { ask($0.deadline) }]
     return times.compactMap(\.self).min().map { timeScale?.unscaled($0) ?? $0 }
   }
 
@@ -275,7 +292,7 @@ public struct Deployment: Sendable {
   package var skipsReadiness = false
 
   /// The members that the application wants, or nil if it has no wish.
-  public var nextMembers: [Member]? { current.rules.nextMembers(in: snapshot) }
+  public var nextMembers: [Member]? { current.membership.flatMap { ask($0.nextMembers) } }
 
   // MARK: Reads
 
@@ -320,5 +337,23 @@ public struct Deployment: Sendable {
       throw .incomplete
     }
     guard proved == answer else { throw .otherAnswer }
+  }
+}
+
+extension ReplicatedApplication {
+  /// The names of the parts that this application has, and could leave out without an error of the
+  /// compiler.
+  fileprivate static var optionalParts: [String] {
+    let parts: KeyValuePairs = [
+      "ProofPolicy": self is any ProofPolicy.Type,
+      "AdmissionPolicy": self is any AdmissionPolicy.Type,
+      "BlockPolicy": self is any BlockPolicy.Type,
+      "MembershipPolicy": self is any MembershipPolicy.Type,
+      "Failure": Failure.self != Never.self,
+      "wake(_:in:)": Alarm.self != Never.self,
+      "mayReceive(_:by:in:)": Event.self != Never.self,
+      "answer(_:for:in:)": Query.self != Never.self,
+    ]
+    return parts.filter(\.value).map(\.key)
   }
 }

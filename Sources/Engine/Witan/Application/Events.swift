@@ -37,6 +37,7 @@ public struct EventCursor: Hashable, Comparable, Codable, Canonical, LosslessStr
 /// An event with its place in the feed.
 public struct Emitted<Event: Codable & Sendable>: Codable, Sendable {
   /// Nil for an event that this program can't decode, such as a new case of a later revision.
+  /// Also nil if `mayReceive` was aborted, so that it is unknown whether the reader may see it.
   public let event: Event?
   /// The place after this event.
   public let cursor: EventCursor
@@ -127,8 +128,7 @@ extension StateMap {
   /// The events after a cursor that `isWanted` selects. Reads only as many as would fit into a
   /// reply. Without a cursor, returns an empty batch at the end.
   package func events<Event>(
-    after start: EventCursor?, where isWanted: (Event) -> Bool,
-    while hasBudget: () -> Bool = { true }
+    after start: EventCursor?, where isWanted: (Event) throws -> Bool
   ) throws -> EventBatch<Event> {
     let totals = try value(of: ReservedKey.totals()).map { try Totals(decoding: $0) } ?? Totals()
     var batch = EventBatch<Event>(cursor: start ?? totals.latest, latest: totals.latest)
@@ -138,15 +138,21 @@ extension StateMap {
     var size = 0
     while let row = try rows.next().map({ try EventRow(decoding: $0.value) }) {
       for bytes in row.events.suffix(Int(row.last.number - batch.cursor.number)) {
-        guard size == 0 || size + bytes.count <= Bounds.rowBytes && hasBudget() else {
-          return batch
+        guard size == 0 || size + bytes.count <= Bounds.rowBytes else { return batch }
+        let cursor = EventCursor(number: batch.cursor.number + 1, block: row.last.block)
+        let event = try? CBOR.decode(Event.self, from: bytes)
+        do {
+          if try event.map(isWanted) ?? true {
+            batch.events.append(Emitted(event: event, cursor: cursor, time: row.time))
+          }
+        } catch {
+          // The next batch begins with this event, and has the whole budget for it.
+          guard size == 0 else { return batch }
+          // An error would keep the reader from all later events.
+          batch.events.append(Emitted(event: nil, cursor: cursor, time: row.time))
         }
         size += bytes.count + 64
-        batch.cursor = EventCursor(number: batch.cursor.number + 1, block: row.last.block)
-        let event = try? CBOR.decode(Event.self, from: bytes)
-        if event.map(isWanted) ?? true {
-          batch.events.append(Emitted(event: event, cursor: batch.cursor, time: row.time))
-        }
+        batch.cursor = cursor
       }
     }
     return batch

@@ -1,67 +1,60 @@
-/// Counts the cost of a request, of a block's alarms, or of a query. All replicas count alike.
+/// Counts the cost of a request, of a block's alarms, or of a query, and ends a call that exceeds
+/// the budget. All replicas count alike.
 ///
-/// Swift can't interrupt a function. So once a call has exceeded its budget, its reads find
-/// nothing, its loops over rows end, and its writes are ignored. Whatever it returns, it is then
-/// rolled back.
+/// A row, a range, an event and an alarm each cost 1, plus 1 for each whole KiB. The price is
+/// coarse on purpose: a client can find out where a budget ends, and must not learn from that
+/// whether a private row exists, or how large a number in it is.
 final class Meter {
-  /// The cost of a row, an event or an alarm, besides its bytes.
-  static let rowCost = 128
+  static let unitBytes = 1_024
+  /// The step in which memory and storage are counted, for the same reason.
+  static let spaceStep = 256
+
+  /// The space that a row of this size counts as.
+  static func space(for bytes: Int) -> Int { (bytes / spaceStep + 1) * spaceStep }
+
+  let budget: Int
 
   // These change several times for each row, and checks for overlapping accesses would take longer
   // than that. No access lasts beyond one statement.
 
-  /// The first error of the present call.
-  @exclusivity(unchecked) var fault: Aborted?
-  /// The limit for each call. Earlier calls don't count, so that they can't hide rows from a cheap
-  /// one.
-  @exclusivity(unchecked) var budget = Int.max
+  /// The error that has ended the present call.
+  @exclusivity(unchecked) private var fault: Aborted?
   @exclusivity(unchecked) private(set) var cost = 0
-  /// The part of the cost that stays in memory until the next checkpoint.
+  /// The memory that the changes take until the next checkpoint.
   @exclusivity(unchecked) private(set) var changedBytes = 0
-  @exclusivity(unchecked) private var costBeforeCall = 0
 
-  func beginCall() { costBeforeCall = cost }
-
-  var hasBudget: Bool { cost - costBeforeCall <= budget }
+  init(budget: Int) { self.budget = budget }
 
   /// Adds work of the engine, which has its own bounds.
-  func count(rows: Int, bytes: Int) { cost += rows * Self.rowCost + bytes }
+  func count(rows: Int, bytes: Int = 0) { cost += rows + bytes / Self.unitBytes }
 
-  /// Adds work of the application. Returns false if the call must be aborted.
-  @discardableResult
-  func charge(rows: Int = 1, bytes: Int, changing changed: Int = 0) -> Bool {
-    if hasBudget { count(rows: rows, bytes: bytes) }
-    guard hasBudget else {
-      fault = fault ?? .overBudget(cost: cost - costBeforeCall, budget: budget)
-      return false
-    }
-    changedBytes += changed
-    return true
-  }
-}
-
-/// Divides the budget of a block among its requests.
-///
-/// Half of it is reserved in equal shares, so that expensive requests can't displace cheap ones.
-/// The other half goes to those that come first.
-struct BlockBudget {
-  private let requestBudget: Int
-  private let share: Int
-  private var left: Int
-  private var laterRequests: Int
-
-  init(of block: BlockInput) {
-    requestBudget = block.requestBudget
-    left = block.blockBudget
-    laterRequests = block.requests.count
-    share = left / (2 * max(1, laterRequests))
+  /// Adds work of the application.
+  func charge(rows: Int = 1, bytes: Int = 0) throws(Aborted) {
+    if let fault { throw fault }
+    count(rows: rows, bytes: bytes)
+    if cost > budget { throw abort(.overBudget) }
   }
 
-  /// The budget of the next request.
-  mutating func next() -> Int {
-    laterRequests -= 1
-    return min(requestBudget, max(share, left - share * laterRequests))
+  func chargeWrite(rows: Int = 1, bytes: Int) throws(Aborted) {
+    try charge(rows: rows, bytes: bytes)
+    changedBytes += Self.space(for: bytes)
   }
 
-  mutating func spend(_ cost: Int) { left -= cost }
+  /// Ends the present call, and returns the error to throw. Each further charge throws it again.
+  func abort(_ error: Aborted) -> Aborted {
+    let first = fault ?? error
+    fault = first
+    return first
+  }
+
+  /// Runs one call of the application. If it was aborted, this throws the reason, even if the
+  /// application has caught it.
+  @inline(__always)
+  func call<Value>(_ body: () throws -> Value) throws -> Value {
+    do {
+      let value = try body()
+      if let fault { throw fault }
+      return value
+    } catch { throw fault.take() ?? error }
+  }
 }

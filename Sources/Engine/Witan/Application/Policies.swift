@@ -33,21 +33,22 @@ extension ProofPolicy {
 
 /// An application that decides which requests are proposed, and in which order.
 ///
-/// `state` is the latest one that a replica has executed, and so may differ between replicas.
+/// `state` is the latest one that a replica has executed, and so may differ between replicas. A
+/// throw refuses the request or the block.
 public protocol AdmissionPolicy: ReplicatedApplication {
   /// Whether the client has paid for the work that its request causes. Called when a request
   /// arrives, but never for a block. Once it is true for a request, it must be true in all later
   /// states: a leader that refused a request which others hold would be suspected.
-  func isPaid(_ request: Request, in state: Snapshot) -> Bool
+  func isPaid(_ request: Request, in state: Snapshot) throws -> Bool
 
   /// Whether a request may be in a block at all. If the result depends on the state, replicas may
   /// refuse the block of a correct leader, which costs a view change.
-  func admits(_ request: Request, in state: Snapshot) -> Bool
+  func admits(_ request: Request, in state: Snapshot) throws -> Bool
 
   /// Whether replicas may vote for a block. Called before `admits`, so that an oversized block is
   /// refused early. Refuse only what the proposer chose: the combination of requests, their order,
   /// or the timestamp.
-  func validate(_ block: Block, in state: Snapshot) -> Verdict
+  func validate(_ block: Block, in state: Snapshot) throws -> Verdict
 
   /// An empty queue for admitted requests, such as ``ClientTurns``. A node uses that of its latest
   /// revision.
@@ -64,17 +65,29 @@ public protocol BlockPolicy: ReplicatedApplication {
   mutating func begin(_ block: BlockInput, in tx: inout Transaction) throws
 
   /// Runs before each request. The changes stay even if its commands fail. A throw refuses the
-  /// request.
-  mutating func charge(_ request: Request, in tx: inout Transaction) throws(Failure)
+  /// request. It shares the request's budget.
+  ///
+  /// A shared request may end early, and its other calls then come again in the next one. To charge
+  /// for each command, turn ``ApplicationSettings/sharesRequests`` off.
+  mutating func charge(_ request: Request, in tx: inout Transaction) throws
 
   /// The time of day at which the application needs a block, even without requests and alarms.
-  func deadline(in state: Snapshot) -> Timestamp?
+  func deadline(in state: Snapshot) throws -> Timestamp?
+}
+
+/// An application that chooses the network's members, for example by their stakes.
+public protocol MembershipPolicy: ReplicatedApplication {
+  /// The members that the application wants. After nil or a throw, its last choice stays. A network
+  /// with an ``Parameters/epochLength`` asks at each checkpoint. A new choice takes effect like an
+  /// approved one, once its nodes are ready: see ``Governance``.
+  func nextMembers(in state: Snapshot) throws -> [Member]?
 }
 
 /// A decided block, as an application sees it.
 public struct BlockInput: Sendable {
   public var header: BlockHeader
-  /// The requests that run, in order.
+  /// The requests to run, in order. Those that find the block's budget used up wait for a later
+  /// block.
   public var requests: [Request]
   /// The new members and parameters, in the first block of an epoch.
   public var change: (members: [Member], parameters: Parameters)?

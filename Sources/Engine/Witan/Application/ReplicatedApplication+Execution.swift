@@ -1,15 +1,17 @@
 /// The results of a block.
 public struct BlockOutput: Sendable {
-  /// The ``CallResult``s of each request.
+  /// The ``CallResult``s of each request that ran. The requests after those found the block's
+  /// budget used up, and must be part of a later block.
   public internal(set) var replies: [[UInt8]] = []
-  /// The cost of each request, as ``Parameters/requestBudget`` counts it.
+  /// The cost of each of them, as ``Parameters/requestBudget`` counts it.
   public internal(set) var costs: [Int] = []
   /// The memory that the block's changes and results take until they are saved.
   package internal(set) var changedBytes = 0
   /// The values of the alarms that have fired.
   package internal(set) var alarms: [[UInt8]] = []
-  /// The first error of an alarm, which no client learns.
-  package internal(set) var alarmError: (any Error)?
+  package internal(set) var alarmCost = 0
+  /// Each alarm that has failed, with the reason.
+  package internal(set) var alarmFailures: [String] = []
   /// The reason why the revision that was due didn't take effect.
   package internal(set) var migrationError: (any Error)?
   /// Arrays of the events of each revision that ran.
@@ -32,15 +34,14 @@ extension ReplicatedApplication {
   }
 
   /// The transaction gets the only reference to the state, so that writes copy nothing.
-  fileprivate static func lend(
-    _ state: inout StateMap, to sender: PublicKey = PublicKey(), in block: SequenceNumber,
-    at now: Timestamp,
-    salt: Digest = .zero, _ body: (inout Transaction) throws -> Void
+  private static func lend(
+    _ state: inout StateMap, to sender: PublicKey, in block: SequenceNumber, at now: Timestamp,
+    budget: Int = .max, salt: Digest = .zero, _ body: (inout Transaction) throws -> Void
   ) rethrows -> [Event] {
     let settings = settings
     let kept = settings.keptEvents
     var tx = Transaction(
-      StateMap(root: .zero, state.reader), sender: sender, now: now, block: block)
+      StateMap(root: .zero, state.reader), sender: sender, now: now, block: block, budget: budget)
     tx.keepsEvents = kept > 0
     tx.indexedTables = settings.indexedTables
     swap(&tx.state.map, &state)
@@ -48,6 +49,15 @@ extension ReplicatedApplication {
     try body(&tx)
     tx.finish(salt: salt, keptEvents: kept)
     return tx.events
+  }
+
+  static func lend(
+    _ state: inout StateMap, for request: Request? = nil, in block: BlockInput, budget: Int,
+    _ body: (inout Transaction) -> Void
+  ) -> [Event] {
+    lend(
+      &state, to: request?.client ?? PublicKey(), in: block.header.height,
+      at: block.header.timestamp, budget: budget, salt: request?.digest ?? .zero, body)
   }
 
   static func isShared(_ request: Request) -> Bool {
@@ -73,9 +83,10 @@ extension ReplicatedApplication {
       tx.state.map.revision = Self.settings.revision
       // Meanwhile a table has rows of both revisions' types.
       tx.indexedTables = []
-      migrate(in: &tx)
+      try migrate(in: &tx)
       try tx.buildIndexes()
     }
+    if state.totals.failedAlarms != nil { state.totals.failedAlarms?.budget = 0 }
     output.eventLists.append(events)
   }
 
@@ -84,72 +95,33 @@ extension ReplicatedApplication {
     _ block: BlockInput, on state: inout StateMap, proofs: (any ProofPolicy)?,
     into output: inout BlockOutput
   ) {
-    let woken = wake(before: block, on: &state, into: &output)
-    output.eventLists.append(woken)
-    Self.runRequests(of: block, on: &state, into: &output) { request, budget, tx in
-      tx.run(request, of: self, in: block, within: budget, proofs: proofs)
+    runAlarms(before: block, on: &state, into: &output)
+    Self.runRequests(of: block, on: &state, into: &output) { request, tx in
+      tx.run(request, of: self, in: block, proofs: proofs)
     }
   }
 
-  /// Gives each request a transaction, and a budget unless its calls must wait. `run` returns its
-  /// results.
+  /// Gives each request a transaction with its whole budget, until the block's is used up. `run`
+  /// returns its results.
   fileprivate static func runRequests(
     of block: BlockInput, on state: inout StateMap, into output: inout BlockOutput,
-    run: (Request, _ budget: Int?, inout Transaction) -> [UInt8]
+    run: (Request, inout Transaction) -> [UInt8]
   ) {
-    var budget = BlockBudget(of: block)
+    var left = block.blockBudget
     var events: [Event] = []
-    for request in block.requests {
-      events += lend(
-        &state, to: request.client, in: block.header.height, at: block.header.timestamp,
-        salt: request.digest
-      ) { tx in
-        let reply = run(request, budget.next(), &tx)
-        output.replies.append(reply)
-        budget.spend(tx.state.meter.cost)
-        output.costs.append(tx.state.meter.cost)
+    for request in block.requests where left > 0 {
+      events += lend(&state, for: request, in: block, budget: block.requestBudget) { tx in
+        let reply = run(request, &tx)
+        let meter = tx.state.meter
         // The client's session has two rows, and stores the reply.
-        output.changedBytes += tx.state.meter.changedBytes + 4 * Meter.rowCost + reply.count
+        meter.count(rows: 0, bytes: reply.count)
+        output.changedBytes += meter.changedBytes + 2 * Meter.spaceStep + reply.count
+        output.replies.append(reply)
+        output.costs.append(meter.cost)
+        left -= meter.cost
       }
     }
     output.eventLists.append(events)
-  }
-
-  /// The number of alarms in a block is bounded, but grows with the commands that may set new ones.
-  /// Each has the budget of a request, and once they have cost that much together, the others wait
-  /// for the next block.
-  fileprivate func wake(
-    before block: BlockInput, on state: inout StateMap, into output: inout BlockOutput
-  ) -> [Event] {
-    let now = block.header.timestamp
-    guard Alarm.self != Never.self, var rows = state.alarms(dueAt: now) else { return [] }
-    var limit = block.requests.reduce(1_024) { $0 + $1.operations.count }
-    return Self.lend(&state, in: block.header.height, at: now) { tx in
-      let meter = tx.state.meter
-      meter.budget = block.requestBudget
-      defer { output.changedBytes += meter.changedBytes }
-      while let row = try? rows.next(),
-        let alarm = try? CBOR.decode(PendingAlarm.self, from: row.value)
-      {
-        guard alarm.time <= now, limit > 0, meter.cost <= block.requestBudget else {
-          return tx.state.map.totals.nextAlarm = alarm.time
-        }
-        limit -= 1
-        meter.count(rows: 1, bytes: row.value.count)
-        tx.state.map.put(row.key, nil)
-        tx.sender = alarm.sender
-        output.alarms.append(alarm.value)
-        block.announce(alarm.value, of: Alarm.self, from: alarm.sender)
-        do { try tx.attempt { wake(try CBOR.decode(from: alarm.value), in: &$0) } } catch {
-          output.alarmError = output.alarmError ?? error
-        }
-      }
-      tx.state.map.totals.nextAlarm = nil
-    }
-  }
-
-  func nextAlarm(in state: StateMap) -> Timestamp? {
-    Alarm.self == Never.self ? nil : state.totals.nextAlarm
   }
 }
 
@@ -160,18 +132,17 @@ extension BlockPolicy {
     into output: inout BlockOutput
   ) {
     var copy = self
-    var events = Self.lend(&state, in: block.header.height, at: block.header.timestamp) { tx in
+    let events = Self.lend(&state, in: block, budget: .max) { tx in
       try? tx.attempt { try copy.begin(block, in: &$0) }
       output.changedBytes += tx.state.meter.changedBytes
     }
-    events += copy.wake(before: block, on: &state, into: &output)
     output.eventLists.append(events)
-    Self.runRequests(of: block, on: &state, into: &output) { request, budget, tx in
+    copy.runAlarms(before: block, on: &state, into: &output)
+    Self.runRequests(of: block, on: &state, into: &output) { request, tx in
       do {
         block.announceOwnWork()
-        tx.state.meter.budget = block.requestBudget
         try tx.attempt { try copy.charge(request, in: &$0) }
-        return tx.run(request, of: copy, in: block, within: budget, proofs: proofs)
+        return tx.run(request, of: copy, in: block, proofs: proofs)
       } catch {
         let calls = Self.isShared(request) ? request.operations.count - 1 : 1
         let refusal = CallResult(error, of: Failure.self).encoded

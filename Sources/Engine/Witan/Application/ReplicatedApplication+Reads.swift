@@ -7,12 +7,12 @@ extension ReplicatedApplication {
     return try? query.dropFirst().withUnsafeBytes { bytes in
       var keys = ByteReader(bytes)
       var results = ByteWriter()
-      let meter = state.meter
-      for _ in 0..<Reading.rowLimit where keys.remaining > 0 && meter.cost <= meter.budget {
+      for index in 0..<Reading.rowLimit where keys.remaining > 0 {
         let key = try keys.readBytes("key", limit: .max)
-        meter.beginCall()
-        let found = read(row: key, for: reader, in: state)
-        let result = (state.takeFault().map { .aborted($0) } ?? found).encoded
+        let found = result(in: state) { .success(try read(row: key, for: reader, in: state)) }
+        // The client asks again for the other rows, which then get a new budget.
+        if index > 0, case .aborted(.overBudget) = found { break }
+        let result = found.encoded
         guard results.count + result.count <= Bounds.replyBytes else { break }
         result.withUnsafeBytes { results.write(raw: $0) }
       }
@@ -22,22 +22,36 @@ extension ReplicatedApplication {
 
   /// A refusal is an answer like any other, so that a single replica can't invent one.
   func attestedAnswer(to query: [UInt8], for reader: PublicKey, in state: Snapshot) -> [UInt8]? {
-    do {
-      let result = try read(CBOR.decode(from: query), for: reader, in: state)
-      return (state.fault.map { .aborted($0) } ?? result).encoded
-    } catch { return CallResult(state.fault ?? error, of: Failure.self).encoded }
+    result(in: state) {
+      guard let reading = try? CBOR.decode(Reading.self, from: query) else {
+        throw Aborted.malformed
+      }
+      return try read(reading, for: reader, in: state)
+    }.encoded
   }
 
-  func read(row key: [UInt8], for reader: PublicKey, in state: Snapshot) -> CallResult {
+  private func result(in state: Snapshot, of body: () throws -> CallResult) -> CallResult {
+    do { return try state.meter.call(body) } catch { return CallResult(error, of: Failure.self) }
+  }
+
+  private func requirePermission(for range: RowRange, of reader: PublicKey, in state: Snapshot)
+    throws
+  {
+    guard !range.isPublic else { return }
+    let isAllowed = try state.meter.call { try? mayRead(range, by: reader, in: state) }
+    guard isAllowed == true else { throw Aborted.forbidden }
+  }
+
+  /// The bytes of a row, or none if it is absent. Even the smallest budget is enough for one row.
+  func read(row key: [UInt8], for reader: PublicKey, in state: Snapshot) throws -> [UInt8] {
     let range = RowRange(start: key, end: key + [0])
-    guard range.isValid, !range.isIndex else { return .aborted(.malformed) }
-    guard range.isPublic || mayRead(range, by: reader, in: state) else {
-      return .aborted(.forbidden)
-    }
+    guard range.isValid, !range.isIndex else { throw Aborted.malformed }
+    try state.meter.charge()
+    try requirePermission(for: range, of: reader, in: state)
     // The host notices a page that can't be read.
     let value = (try? state.map.value(of: key)) ?? []
-    state.meter.count(rows: 1, bytes: key.count + value.count)
-    return .success(value)
+    state.meter.count(rows: 0, bytes: key.count + value.count)
+    return value
   }
 
   /// The size of a reply bounds the engine's own reads, so only the application's functions can
@@ -49,23 +63,19 @@ extension ReplicatedApplication {
     switch reading {
     case .rows(let range, let limit):
       guard range.isValid else { throw Aborted.malformed }
-      guard range.isPublic || mayRead(range, by: reader, in: state) else { throw Aborted.forbidden }
+      try requirePermission(for: range, of: reader, in: state)
       let rows = try RowList(range, limit: limit, in: state.map)
-      meter.count(rows: rows.keys.count * (range.isIndex ? 2 : 1), bytes: 0)
+      meter.count(rows: rows.keys.count * (range.isIndex ? 2 : 1))
       return CallResult(rows, limit: .max)
     case .events(let cursor):
-      // A batch ends early instead of failing, because its reader couldn't get past it.
-      let batch: EventBatch<Event> = try state.map.events(after: cursor) {
-        meter.beginCall()
-        return mayReceive($0, by: reader, in: state)
-      } while: {
-        meter.cost <= meter.budget
+      let batch: EventBatch<Event> = try state.map.events(after: cursor) { event in
+        try meter.call { (try? mayReceive(event, by: reader, in: state)) == true }
       }
-      meter.count(rows: Int(batch.cursor.number - (cursor ?? batch.cursor).number), bytes: 0)
+      meter.count(rows: Int(batch.cursor.number - (cursor ?? batch.cursor).number))
       return CallResult(batch, limit: .max)
     case .query(let bytes):
       guard bytes.count <= Bounds.rowBytes else { throw Aborted.malformed }
-      return CallResult(try answer(CBOR.decodeStrictly(from: bytes), for: reader, in: state))
+      return CallResult(try answer(CBOR.decodeCall(bytes), for: reader, in: state))
     }
   }
 }

@@ -5,21 +5,22 @@
 ///   static let settings = Settings(name: "counters")
 ///   static let counts = Table<String, Int>("counts", .public)
 ///
-///   func apply(_ name: String, in tx: inout Transaction) -> Int {
-///     tx[Self.counts[name], default: 0] += 1
-///     return tx[Self.counts[name], default: 0]
+///   func apply(_ name: String, in tx: inout Transaction) throws -> Int {
+///     try tx.update(Self.counts[name], default: 0) { $0 += 1 }
 ///   }
 /// }
 /// ```
 ///
 /// Only `settings` and `apply` are required. Every replica runs these functions, some of them again
 /// after a crash: they must depend on their arguments alone, have no side effects, and trap on no
-/// input. ``ProofPolicy``, ``AdmissionPolicy`` and ``BlockPolicy`` add claims, admission and fees.
-/// See `Documentation/Start/Tutorial.md` and `Documentation/Build/Applications.md`.
+/// input. ``ProofPolicy``, ``AdmissionPolicy``, ``BlockPolicy`` and ``MembershipPolicy`` add
+/// claims, admission, fees and the choice of members. See `Documentation/Start/Tutorial.md` and
+/// `Documentation/Build/Applications.md`.
 public protocol ReplicatedApplication: Sendable {
   associatedtype Command: Codable & Sendable
   /// The result of a command; ``Done`` if there is none.
   associatedtype Reply: Codable & Sendable
+  /// The errors with which commands and queries are refused. Clients get them with this type.
   associatedtype Failure: Codable & Error = Never
   associatedtype Event: Codable & Sendable = Never
   /// The value that ``ApplicationTransaction/wake(at:with:)`` keeps until its time.
@@ -40,41 +41,37 @@ public protocol ReplicatedApplication: Sendable {
   func start(in tx: inout Transaction) throws
 
   /// Executes a command. A throw rolls back its rows, events and alarms, and reaches the client.
-  func apply(_ command: Command, in tx: inout Transaction) throws(Failure) -> Reply
+  func apply(_ command: Command, in tx: inout Transaction) throws -> Reply
 
-  /// Handles an alarm that is due, in the name of the sender that set it.
-  func wake(_ alarm: Alarm, in tx: inout Transaction)
+  /// Handles an alarm that is due, in the name of the sender that set it. After a throw, the alarm
+  /// is kept, and runs again after a new revision or with a larger budget.
+  func wake(_ alarm: Alarm, in tx: inout Transaction) throws
 
-  /// Whether a client may read these rows of a private table. By default none may.
-  func mayRead(_ rows: RowRange, by reader: PublicKey, in state: Snapshot) -> Bool
+  /// Whether a client may read these rows of a private table. By default none may. A revision
+  /// has no default, so that it can't lose its former's permissions.
+  func mayRead(_ rows: RowRange, by reader: PublicKey, in state: Snapshot) throws -> Bool
 
   /// Whether a client receives an event. `state` is a recent one, not that of the event's block.
-  func mayReceive(_ event: Event, by reader: PublicKey, in state: Snapshot) -> Bool
+  func mayReceive(_ event: Event, by reader: PublicKey, in state: Snapshot) throws -> Bool
 
   /// Answers or refuses a query. It can read all tables, whatever `mayRead` says.
-  func answer(_ query: Query, for reader: PublicKey, in state: Snapshot) throws(Failure) -> Answer
-
-  /// The members that the application wants, or nil if it has no wish. A network with an
-  /// ``Parameters/epochLength`` asks at each checkpoint. A new choice takes effect like an approved
-  /// one, once its nodes are ready: see ``Governance``.
-  func nextMembers(in state: Snapshot) -> [Member]?
+  func answer(_ query: Query, for reader: PublicKey, in state: Snapshot) throws -> Answer
 
   /// The previous revision, as it was released. See `Documentation/Build/Upgrades.md`.
   var former: Former { get }
 
   /// Converts the data of the previous revision, when this one takes effect.
-  func migrate(in tx: inout Transaction)
+  func migrate(in tx: inout Transaction) throws
 }
 
 extension ReplicatedApplication {
   public func start(in tx: inout Transaction) {}
-  public func mayRead(_ rows: RowRange, by reader: PublicKey, in state: Snapshot) -> Bool { false }
-  public func nextMembers(in state: Snapshot) -> [Member]? { nil }
 }
 
 extension ReplicatedApplication where Former == NoApplication {
   public var former: NoApplication { NoApplication() }
   public func migrate(in tx: inout Transaction) {}
+  public func mayRead(_ rows: RowRange, by reader: PublicKey, in state: Snapshot) -> Bool { false }
 }
 
 extension ReplicatedApplication where Alarm == Never {
@@ -86,7 +83,7 @@ extension ReplicatedApplication where Event == Never {
 }
 
 extension ReplicatedApplication where Query == Never {
-  public func answer(_ query: Query, for reader: PublicKey, in state: Snapshot) throws(Failure)
+  public func answer(_ query: Query, for reader: PublicKey, in state: Snapshot) throws
     -> Answer
   {}
 }

@@ -7,10 +7,12 @@ enum ReservedKey: UInt8 {
   case events
   /// The revision in effect, unless it is 1.
   case revision
-  /// The storage quota and the size of all rows, while there is a quota.
+  /// The storage quota and the size of all rows and alarms, while there is a quota.
   case quota, size
   /// The revision whose migration was aborted.
   case aborted
+  /// Followed by a time and a number.
+  case failedAlarm
 
   /// A public row that always exists. Without it, the proof that a public row is absent could be a
   /// page of private ones.
@@ -28,6 +30,7 @@ struct Totals: Canonical {
   var dropped = EventCursor.start
   var alarms: UInt64 = 0
   var nextAlarm: Timestamp?
+  var failedAlarms: FailedAlarms?
   /// A digest of signed requests. Proofs show the digest of the private half, and without this a
   /// client could test guesses of a small state against it.
   var salt = Digest.zero
@@ -39,6 +42,7 @@ struct Totals: Canonical {
     writer.write(dropped)
     writer.write(alarms)
     writer.write(nextAlarm)
+    writer.write(failedAlarms)
     writer.write(salt)
   }
 
@@ -47,14 +51,9 @@ struct Totals: Canonical {
     dropped = try reader.read()
     alarms = try reader.read()
     nextAlarm = try reader.readOptional("next alarm")
+    failedAlarms = try reader.readOptional("failed alarms")
     salt = try reader.read()
   }
-}
-
-struct PendingAlarm: Codable {
-  let time: Timestamp
-  let sender: PublicKey
-  let value: [UInt8]
 }
 
 extension StateMap {
@@ -67,17 +66,5 @@ extension StateMap {
   var totals: Totals {
     get { record(ReservedKey.totals()) ?? Totals() }
     set { put(ReservedKey.totals(), newValue.encoded) }
-  }
-
-  mutating func add(_ alarm: PendingAlarm, _ totals: inout Totals) {
-    put(ReservedKey.alarm(alarm.time.rawValue, totals.alarms), try? CBOR.encode(alarm))
-    totals.alarms += 1
-    totals.nextAlarm = min(totals.nextAlarm ?? alarm.time, alarm.time)
-  }
-
-  /// The alarms by their times, if the first one is due.
-  func alarms(dueAt now: Timestamp) -> Cursor? {
-    guard let first = totals.nextAlarm, first <= now else { return nil }
-    return entries(withPrefix: ReservedKey.alarm(), from: ReservedKey.alarm(first.rawValue))
   }
 }

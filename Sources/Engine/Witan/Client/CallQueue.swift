@@ -67,7 +67,7 @@ struct CallQueue: Sendable {
 
   /// Ends the present request, and returns its open calls with their results: none if it has no
   /// valid reply. Calls beyond the end of the reply weren't executed, and are sent again: alone, if
-  /// it is the first. So is a call that the block's budget has deferred.
+  /// it is the first.
   mutating func finish(reply: [UInt8]?, at now: Micros) -> [(
     tag: UInt64, results: ArraySlice<CallResult>
   )] {
@@ -81,7 +81,6 @@ struct CallQueue: Sendable {
       calls[0].isAlone = results.isEmpty
       ended = zip(calls, results.indices).map { ($0.tag, results[$1...$1]) }
     }
-    if ended.last?.results.last == .aborted(.deferred) { ended.removeLast() }
     if ended.count < calls.count { waiting = calls[ended.count...] + waiting }
     limit = min(Bounds.operations - 1, 2 * (ended.count < calls.count ? ended.count + 4 : limit))
     // Calls beyond the end of a reply would be sent twice.

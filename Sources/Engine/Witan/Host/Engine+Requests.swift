@@ -146,7 +146,7 @@ extension Engine {
   /// The requests that the application chose, without those that have left the mempool or can't run
   /// any more.
   mutating func proposable(_ digests: [Digest]) -> [Request] {
-    let requests = mempool.recordProposed(digests)
+    let requests = mempool.recordProposed(mempool.orderForBlock(digests))
     let next = replica.executed.next
     let void = requests.filter { sessions.judge($0, at: next) != .run }
     guard !void.isEmpty else { return requests }
@@ -187,7 +187,9 @@ extension Engine {
     let delay = accounts.times.delay(ofBlockProposedAt: proposedAt, executedAt: now.uptime)
     let saving = accounts.times.timeToSave(result.changedBytes)
     accounts.times.changedBytes += result.changedBytes
-    let weights = zip(execution.requests, result.costs).map { UInt64($0.footprint + $1) }
+    let weights = zip(execution.requests, result.costs).map {
+      UInt64($0.footprint + $1 * Meter.spaceStep)
+    }
     let total = weights.reduce(0, +)
     for (request, weight) in zip(execution.requests, weights) {
       // A delay may have other causes, so a request is blamed only in proportion to its size.
@@ -207,12 +209,13 @@ extension Engine {
     }
   }
 
-  /// Removes the requests of an executed block, and the oldest others that can't run any more.
-  /// Returns those that are still in the application's queue.
-  mutating func remove(_ block: Block) -> [Digest] {
-    let next = block.header.height.next
+  /// Removes the requests of an executed block unless they wait, and the oldest others that can't
+  /// run any more. Returns those that are still in the application's queue.
+  mutating func removeRequests(of execution: Execution) -> [Digest] {
+    let next = execution.sequence.next
+    let waiting = Set(execution.waiting.lazy.map(\.digest))
     var open: [Digest] = []
-    for request in block.requests {
+    for request in execution.block.requests where !waiting.contains(request.digest) {
       let isOpen = !mempool.isProposed(request.digest)
       if mempool.remove(request.digest), isOpen { open.append(request.digest) }
     }

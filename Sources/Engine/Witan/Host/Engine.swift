@@ -384,14 +384,15 @@ package struct Engine: Sendable {
 
   /// A block was executed: replies to its clients, and takes a checkpoint if one is due.
   private mutating func finish(_ result: ExecutionResult, after time: Micros) {
-    guard let plan = executing, case let execution = plan.execution,
-      execution.sequence == result.sequence,
-      execution.requests.count == result.results.count
+    guard let plan = executing, plan.execution.sequence == result.sequence,
+      plan.execution.requests.count >= result.results.count
     else { return }
+    let execution = plan.execution.completed(by: result)
     executing = nil
     recordNewState(isCheckpoint: execution.isCheckpoint)
     if hasReports { add(.act(.report(.executed(execution)))) }
     if let failure = result.failure { add(.act(.report(.failedMigration(failure)))) }
+    for failure in result.alarmFailures { add(.act(.report(.failedAlarm(failure)))) }
     trace.append(result.checksum)
     guard let replies = checked({ plan.finish(with: result, &$0.sessions) }) else { return }
     executedBefore = max(executedBefore, execution.sequence)
@@ -400,7 +401,10 @@ package struct Engine: Sendable {
     if isTraced { outputs.append(.executed(execution.header)) }
     charge(for: execution, with: result, time: time)
     reply(replies, at: execution.sequence)
-    withdraw(remove(execution.block))
+    withdraw(removeRequests(of: execution))
+    if !execution.waiting.isEmpty {
+      ask(.returned(mempool.recordPassedOver(execution.waiting.map(\.digest), at: now.uptime)))
+    }
     if execution.isCheckpoint {
       add(.freeze(execution))
     } else {

@@ -79,6 +79,7 @@ extension Deployment {
     result.checksum = output.replies.reduce(0) { StateMap.mix($1, into: $0) }
     result.checksum &+= state.checksum &- before
     result.failure = output.migrationError.map { "\($0)" }
+    result.alarmFailures = output.alarmFailures
     return result
   }
 }

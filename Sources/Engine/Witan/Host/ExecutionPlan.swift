@@ -3,7 +3,10 @@ public struct Execution: Sendable {
   package let block: Block
   /// The requests to run, in order. Repeated and invalid requests of the block are left out, and so
   /// are those that change the network.
-  public let requests: [Request]
+  public private(set) var requests: [Request]
+  /// Once the block is executed, the requests that found its budget used up. They aren't among
+  /// ``requests`` any more, and wait for a later block.
+  package private(set) var waiting: [Request] = []
   /// Whether a checkpoint is taken after the block.
   public let isCheckpoint: Bool
   /// Whether the block's height is a multiple of ``Parameters/epochLength``.
@@ -33,7 +36,7 @@ public struct Execution: Sendable {
   public var isEmpty: Bool { block.requests.isEmpty }
   /// The block as the application sees it.
   public var input: BlockInput {
-    var input = BlockInput(header, requests: requests)
+    var input = BlockInput(header, requests: requests + waiting)
     input.requestBudget = Int(budgets.request)
     input.blockBudget = Int(budgets.block)
     input.change = terms.map { ($0.members, $0.parameters) }
@@ -44,6 +47,15 @@ public struct Execution: Sendable {
 
   public var header: BlockHeader { block.header }
   public var sequence: SequenceNumber { block.header.height }
+
+  /// This execution as it has turned out.
+  package func completed(by result: ExecutionResult) -> Execution {
+    guard result.results.count < requests.count else { return self }
+    var execution = self
+    execution.waiting = Array(requests[result.results.count...])
+    execution.requests.removeLast(execution.waiting.count)
+    return execution
+  }
 }
 
 /// A decision for each request of a block: run it, or refuse it.
@@ -112,8 +124,9 @@ struct ExecutionPlan: Sendable {
       switch treatments.isEmpty ? .run : treatments[index] {
       case .run:
         let bytes =
-          request.isDirective
-          ? sessions.follow(request, in: execution.header) : results.next() ?? []
+          request.isDirective ? sessions.follow(request, in: execution.header) : results.next()
+        // A request that waits leaves no trace, so that it can run in a later block.
+        guard let bytes else { continue }
         let isFitting = bytes.count <= Bounds.replyBytes
         let outcome: Outcome = isFitting ? .result(bytes) : .refused(.resultTooLong)
         sessions.record(request, outcome: outcome, at: sequence)
@@ -122,9 +135,9 @@ struct ExecutionPlan: Sendable {
       // request.
       case .repeated: continue
       case .refused(let refusal):
-        // The block contains the request twice, and it has just run: the client must not be told
-        // that it is stale.
-        if case .repeated = sessions.judge(request, at: sequence) { continue }
+        // The block contains the request twice, and it has just run, or waits: the client must not
+        // be told that it is stale.
+        if refusal == .stale, sessions.judge(request, at: sequence) != .refused(.stale) { continue }
         bodies.append(sessions.reply(refusing: request, because: refusal))
       }
     }

@@ -239,7 +239,7 @@ public struct Host: Sendable {
   /// Returns the next action, or nil if there is nothing to do until the next event.
   public mutating func next() -> HostAction? {
     if let question = announced.take(), let action = ask(question) { return action }
-    while let step = engine.next() ?? nextForClaims() {
+    while let step = engine.next() ?? nextForApplication() {
       switch consume step {
       case .act(.ask(let question)):
         if let action = announceMigration(in: question) ?? ask(question) { return action }
@@ -250,7 +250,8 @@ public struct Host: Sendable {
     return nil
   }
 
-  private mutating func nextForClaims() -> Engine.Step? {
+  private mutating func nextForApplication() -> Engine.Step? {
+    if let question = hosted.nextPostponed() { return .act(.ask(question)) }
     guard !hosted.claims.isIdle else { return nil }
     if var run = hosted.claims.nextRun() {
       run.began = engine.now.uptime

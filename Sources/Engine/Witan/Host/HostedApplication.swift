@@ -6,6 +6,9 @@ package struct HostedApplication: Sendable {
   private(set) var generation: UInt64 = 0
   var queue: any RequestQueue
   var claims = ClaimScheduler()
+  /// The offers and blocks that wait for a migration. Only the revision that will run a request may
+  /// admit it, and only in a state of its own.
+  private var postponed: ArraySlice<Question> = []
   private let first: Deployment
   var deadline: Timestamp?
   /// Those of the replica's epoch, under which claims are judged.
@@ -41,10 +44,26 @@ package struct HostedApplication: Sendable {
     return response == nil ? nil : .damaged(question)
   }
 
+  /// False also if the state can't be read, so that the damage is reported.
+  private var awaitsMigration: Bool {
+    guard parameters.revision > latest.revision else { return false }
+    let failures = failures
+    return latest.isMigrationDue(under: parameters) && self.failures == failures
+  }
+
+  /// A question to ask again, because the migration has ended.
+  mutating func nextPostponed() -> Question? {
+    guard !postponed.isEmpty, !awaitsMigration else { return nil }
+    defer { if postponed.isEmpty { postponed = [] } }
+    return postponed.removeFirst()
+  }
+
   private mutating func uncheckedResponse(
     to question: Question, sender: (Request) -> WorkAccount.Owner, isEndorsed: (Request) -> Bool
   ) -> Response? {
     switch question {
+    case .offer(let request) where awaitsMigration && !request.isDirective:
+      postponed.append(question)
     case .offer(let request): return offer(request, from: sender(request), isEndorsed: isEndorsed)
     case .returned(let requests):
       queue.remove(requests.map(\.digest))
@@ -54,7 +73,16 @@ package struct HostedApplication: Sendable {
     case .withdraw(let digests):
       queue.remove(digests)
       claims.withdraw(digests)
+      guard !postponed.isEmpty else { break }
+      let withdrawn = Set(digests)
+      postponed.removeAll { $0.subject.map(withdrawn.contains) ?? false }
     case .assemble(let count, let bytes): return .assembled(queue.next(count: count, bytes: bytes))
+    case .validate(let block) where awaitsMigration && !block.requests.allSatisfy(\.isDirective):
+      guard block.header.height != executed.next else {
+        let reason = InvalidBlock(code: 4, "it has requests, although it begins with a migration")
+        return .validated(block.digest, .invalid(reason))
+      }
+      postponed.append(question)
     case .validate(let block): return validate(block, isEndorsed: isEndorsed)
     case .execute(let execution):
       // The state may have been replaced after the question was asked.

@@ -23,6 +23,8 @@ struct Mempool: Sendable {
     var isProposed = false
     /// Whether it should share its block with another sender's request.
     var yields = false
+    /// The number of blocks that had no budget left for it, as its sender's oldest request.
+    var passedOver = 0
     var forwardedAt: Micros?
     var proofs = ProofTally()
 
@@ -266,6 +268,27 @@ struct Mempool: Sendable {
       guard let entry, entry.isReady, clients.contains(entry.request.client) else { return nil }
       return entry.request
     }
+  }
+
+  /// An executed block had no budget left for these requests. Returns the requests that are ready
+  /// again.
+  mutating func recordPassedOver(_ digests: [Digest], at now: Micros) -> [Request] {
+    var senders: Set<WorkAccount.Owner?> = []
+    for index in digests.compactMap({ indexes[$0] }).sorted() {
+      if senders.insert(entries[index]?.sender).inserted { entries[index]?.passedOver += 1 }
+      // The leader hasn't withheld it.
+      entries[index]?.since = now
+      entries[index]?.forwardedAt = nil
+    }
+    return recordReturned(digests)
+  }
+
+  /// The requests that were passed over most often come first, and the others keep their order.
+  /// Otherwise expensive requests could precede one in block after block.
+  func orderForBlock(_ digests: [Digest]) -> [Digest] {
+    let counts = digests.map { indexes[$0].flatMap { entries[$0]?.passedOver } ?? 0 }
+    guard counts.contains(where: { $0 > 0 }) else { return digests }
+    return digests.indices.sorted { (-counts[$0], $0) < (-counts[$1], $1) }.map { digests[$0] }
   }
 
   /// A new view begins: no request is proposed in it or forwarded to its leader. Returns the

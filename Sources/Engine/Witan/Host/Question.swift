@@ -67,7 +67,7 @@ public enum Response: Sendable {
 /// The result of executing a block.
 public struct ExecutionResult: Sendable {
   public let sequence: SequenceNumber
-  /// A result for each request that ran, in order.
+  /// A result for each request that ran, in order. The later ones wait for another block.
   public let results: [[UInt8]]
   /// The cost of each of them.
   var costs: [Int] = []
@@ -76,6 +76,7 @@ public struct ExecutionResult: Sendable {
   var checksum: UInt64 = 0
   /// The reason why the application couldn't adopt new parameters.
   var failure: String?
+  var alarmFailures: [String] = []
   /// The time that an ``ExecutionJob`` took.
   var time: Micros?
 
@@ -108,7 +109,7 @@ public struct QueryResult: Sendable {
   public let sequence: SequenceNumber
   /// For a certified read, the proof of the result against the root of the checkpoint's state.
   public let proof: [UInt8]
-  /// The cost of reading the rows, and of the answer and its proof.
+  /// The estimated size of the rows that were read, and of the answer and its proof.
   private(set) var cost: Int
   /// The time that the answer took, if it was measured.
   var time: Micros = 0
@@ -123,6 +124,6 @@ public struct QueryResult: Sendable {
 
   init(_ answer: [UInt8]?, at sequence: SequenceNumber, cost: Int = 0) {
     self.init(outcome: answer.map { .result($0) } ?? .refused(.declined), at: sequence)
-    self.cost += cost
+    self.cost += cost * Meter.spaceStep
   }
 }

@@ -52,6 +52,8 @@ public indirect enum Report: Sendable {
   case migrating(toRevision: Int)
   /// The application's migration was aborted, so that its previous revision stays in effect.
   case failedMigration(String)
+  /// An alarm has failed, and is kept for another attempt.
+  case failedAlarm(String)
 }
 
 /// The members that voted for different states at a checkpoint.

@@ -50,8 +50,6 @@ struct SessionTable: Sendable {
   /// The memory that blocks have changed since the last checkpoint. It needn't be stored, because
   /// every replica starts from a checkpoint.
   var changedBytes = 0
-  /// No session was used before this key. It saves skipping the same deleted keys for each block.
-  private var oldest: [UInt8] = []
 
   init(_ state: StateMap, of genesis: Genesis) {
     self.state = state
@@ -131,16 +129,15 @@ struct SessionTable: Sendable {
   mutating func evict(at sequence: SequenceNumber) {
     guard count > parameters.sessionLimit, sequence.rawValue > 2 * parameters.window else { return }
     let end = Self.key(ofUse: SequenceNumber(sequence.rawValue - 2 * parameters.window))
-    var uses = state.entries(from: oldest.isEmpty ? SystemKey.use.bytes : oldest, below: end)
+    var uses = state.entries(from: SystemKey.use.bytes, below: end)
     while count > parameters.sessionLimit {
-      guard let use = try? uses.nextKey() else { return oldest = end }
+      guard let use = try? uses.nextKey() else { return }
       let key = Self.key(ofSession: use.suffix(PublicKey.byteCount))
       let session: Session? = state.record(key)
       if let session { floor = max(floor, session.lastExpiry.next) }
       state.put(key, nil)
       state.put(use, nil)
       count = count - min(count, session?.weight ?? 1)
-      oldest = use
     }
   }
 

@@ -218,7 +218,7 @@ extension ImpossibleGenesis.Rule: CustomStringConvertible {
     case .requestByteLimit:
       "request-byte-limit must be from \(Request.probeFootprint) to block-byte-limit"
     case .budgets:
-      "request-budget must be from 1 KiB to half of block-budget, which may be 1 GiB at most"
+      "request-budget and block-budget must be from 4 to 1000000"
     case .sessionLimit: "session-limit must be at least 1"
     case .sessionHorizon: "session-horizon must be from window to 2^40 sequences"
     case .viewTimeout:

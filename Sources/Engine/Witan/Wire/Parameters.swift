@@ -34,8 +34,8 @@ public struct Parameters: Hashable, Sendable, Canonical {
   /// with a proof, and its events are delivered. With 0, these wait for the checkpoint interval,
   /// and a rejoining member waits for load.
   public var certificationDelay: Duration = .milliseconds(250)
-  /// The size of a ``ReplicatedApplication``'s rows beyond which commands can't add to them. 0
-  /// means no limit.
+  /// The size of an application's rows and alarms beyond which commands can't add to them. Each
+  /// counts in steps of 256 bytes. 0 means no limit.
   public var storageQuota: UInt64 = 0
   /// The revision of the application that is in effect.
   public var revision: UInt32 = 1
@@ -44,12 +44,11 @@ public struct Parameters: Hashable, Sendable, Canonical {
   /// The maximum budget of a claim, in the solver's own steps. A ``ReplicatedApplication``'s
   /// request shares it between its claims.
   public var claimBudget: UInt32 = 10_000_000
-  /// The maximum cost of a transaction, an alarm or a query: the bytes that it reads, writes, emits
-  /// and returns, and 128 for each row, event and alarm.
-  public var requestBudget: UInt32 = 2 << 20
-  /// The cost that the requests of a block share. A request that gets too little of it is sent
-  /// again.
-  public var blockBudget: UInt32 = 4 << 20
+  /// The maximum cost of a request, an alarm or a query. Each row that it reads or writes costs 1,
+  /// plus 1 for each whole KiB. So does each range, event and alarm.
+  public var requestBudget: UInt32 = 10_000
+  /// Once the requests of a block have cost this much, the others wait for a later block.
+  public var blockBudget: UInt32 = 20_000
   /// The size of a block's requests from which the leader proposes their digests. Backups have the
   /// requests from their clients, but may have to wait for one. A small block is therefore faster
   /// as a whole.
@@ -98,7 +97,7 @@ public struct Parameters: Hashable, Sendable, Canonical {
 
   /// Once blocks have changed this many bytes, a checkpoint follows the next one. Changes stay in
   /// memory until they are saved.
-  package var checkpointBytes: Int { 4 * Int(blockBudget) }
+  package var checkpointBytes: Int { Int(blockBudget) * Meter.unitBytes }
 
   /// The size of a queue of frames, records or requests: sixteen full blocks, within fixed limits.
   package var queueBytes: Int { min(max(16 * Int(blockByteLimit), 8 << 20), 32 << 20) }
@@ -143,10 +142,7 @@ public struct Parameters: Hashable, Sendable, Canonical {
       ),
       (batchDelay >= .zero && batchDelay <= minimumViewTimeout, .batchDelay),
       (revision > 0 && protocolVersion > 0, .revision),
-      (
-        requestBudget >= 1_024 && requestBudget <= blockBudget / 2 && blockBudget <= 1 << 30,
-        .budgets
-      ),
+      ([requestBudget, blockBudget].allSatisfy { $0 >= 4 && $0 <= 1_000_000 }, .budgets),
     ]
     return rules.first { !$0.0 }.map { .parameter($0.1) }
   }
@@ -191,8 +187,8 @@ extension Parameters {
     Field("certification-delay", \.certificationDelay.count, .microseconds),
     Field("storage-quota", \.storageQuota, .bytes), Field("revision", \.revision),
     Field("protocol-version", \.protocolVersion),
-    Field("claim-budget", \.claimBudget), Field("request-budget", \.requestBudget, .bytes),
-    Field("block-budget", \.blockBudget, .bytes),
+    Field("claim-budget", \.claimBudget), Field("request-budget", \.requestBudget),
+    Field("block-budget", \.blockBudget),
     Field("digest-threshold", \.digestThreshold, .bytes), Field("run-threshold", \.runThreshold),
   ]
 }

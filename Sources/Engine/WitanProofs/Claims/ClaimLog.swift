@@ -11,9 +11,9 @@ public struct ClaimLog: ProofPolicy {
 
   public func claims(for claim: Claim) -> [Claim] { [claim] }
 
-  public func apply(_ claim: Claim, in tx: inout Transaction) -> SequenceNumber {
-    let first = tx[Self.proved[claim.digest]] ?? tx.block
-    tx[Self.proved[claim.digest]] = first
+  public func apply(_ claim: Claim, in tx: inout Transaction) throws -> SequenceNumber {
+    let first = try tx[Self.proved[claim.digest]] ?? tx.block
+    try tx.set(Self.proved[claim.digest], to: first)
     return first
   }
 }

@@ -219,7 +219,7 @@ extension Report {
       return .stateDiverged(sequence, root: own.mark, isDamaged: false)
     case .decided, .enteredEpoch, .evidence, .turnEnded, .votesAgain, .split, .brokenInvariant,
       .outdated, .migrating,
-      .failedMigration, .transferEnded:
+      .failedMigration, .failedAlarm, .transferEnded:
       return nil
     }
   }

@@ -120,7 +120,6 @@ private final class RetainedState: Sendable {
     let result = Result { try body(snapshot) }
     withExtendedLifetime(self) {}
     guard map.reader.failures == 0 else { return nil }
-    if let fault = snapshot.fault { throw fault }
     return try result.get()
   }
 }

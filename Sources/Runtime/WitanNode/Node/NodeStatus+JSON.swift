@@ -19,6 +19,7 @@ extension NodeStatus {
       "migration": .optional(migration, JSON.count),
       "stuckBlock": .optional(stuckBlock) { .unsigned($0.rawValue) },
       "solverProblem": .optional(solverProblem, JSON.string),
+      "alarmProblem": .optional(alarmProblem, JSON.string),
       "executedRequests": .unsigned(metrics.executedRequests),
       "fetchedBytes": .unsigned(metrics.fetchedBytes),
       "viewChanges": .unsigned(metrics.viewChanges),

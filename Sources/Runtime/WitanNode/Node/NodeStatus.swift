@@ -45,6 +45,8 @@ public struct NodeStatus: Sendable {
   package internal(set) var health: NetworkHealth?
   /// The reason why the node can't judge claims. It then votes only for blocks without any.
   public internal(set) var solverProblem: String?
+  /// Names the oldest alarm that has failed, until all have succeeded. The log has the reasons.
+  public internal(set) var alarmProblem: String?
   /// The bytes of memory that the node needs at most under the present members and parameters. The
   /// page cache, the solver's workers and the HTTP service aren't included.
   public internal(set) var memoryBound = 0

@@ -235,6 +235,7 @@ final class ReplicaLoop {
       status.isDiskHanging = isDiskHanging
       status.waitingRequests = host.waitingRequests
       status.solverProblem = solverProblem
+      status.alarmProblem = host.hosted.latest.alarmProblem
       status.isFollower = replica.isFollower
       status.metrics = metrics
     }
@@ -331,8 +332,9 @@ final class ReplicaLoop {
       if wasMigration {
         log(.notice, "the migration has ended: revision \(host.application.revision) is in effect")
       }
-      observer?.executed(done.execution, with: result.results, on: host)
-      agent?.observe(.executed(done.execution), on: &host, at: SystemClock.timeOfDay)
+      let execution = done.execution.completed(by: result)
+      observer?.executed(execution, with: result.results, on: host)
+      agent?.observe(.executed(execution), on: &host, at: SystemClock.timeOfDay)
     }
     host.handle(.response(response), at: SystemClock.now)
     // The checkpoint after the block must be taken before any other event.

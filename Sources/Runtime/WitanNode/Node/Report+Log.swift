@@ -44,6 +44,8 @@ extension Report {
     case .migrating(let revision):
       return (.notice, "migrates the state to revision \(revision); clients wait meanwhile")
     case .outdated: return nil
+    case .failedAlarm(let failure):
+      return (.error, "\(failure); it runs again after a new revision or a larger request-budget")
     case .failedMigration(let reason):
       return (
         .critical, "the migration was aborted, and the previous revision stays in effect: \(reason)"

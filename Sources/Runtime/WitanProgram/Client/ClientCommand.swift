@@ -95,6 +95,7 @@ package enum ClientCommand {
           Fact("migration", status?["migration"] ?? nil),
           Fact("stuckBlock", status?["stuckBlock"] ?? nil),
           Fact("solverProblem", status?["solverProblem"] ?? nil),
+          Fact("alarmProblem", status?["alarmProblem"] ?? nil),
           Fact("toleratedFailures", .optional(health.toleratedFailures) { .count($0) }),
           Fact("problem", .optional(health.problem(of: id), JSON.string)),
         ]
@@ -109,6 +110,9 @@ package enum ClientCommand {
       }
       if let block = statuses[id]?["stuckBlock"]?.unsigned {
         output.line("\(id) is stuck in block \(block); its log names the sender and the command.")
+      }
+      if let problem = statuses[id]?["alarmProblem"]?.string {
+        output.line("\(id) reports that \(problem.harmless); its log has the reason.")
       }
       if let problem = statuses[id]?["solverProblem"]?.string {
         output.line("\(id) judges no claims: \(problem.harmless)")

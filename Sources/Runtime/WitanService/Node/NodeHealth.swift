@@ -102,6 +102,9 @@ struct NodeHealth: Sendable {
         problem: inspection.isMigrationAborted
           ? "its migration was aborted; the log has the reason" : nil),
       Alert(
+        name: "failed_alarm", rule: "An alarm has failed, and waits for another attempt.",
+        problem: status.alarmProblem),
+      Alert(
         name: "stuck_application", rule: "The execution of a block has taken five seconds.",
         problem: stuck),
       Alert(

@@ -54,7 +54,7 @@ extension NodeService {
       "migration": .optional(.count), "solverProblem": .optional(.text), "journalWrites": .count,
       "journalMillis": .number, "stuckBlock": .optional(.count), "unheard": [.count],
       "convicted": [.count], "clockOffsetMillis": .number, "follows": .flag,
-      "source": .optional(.count),
+      "source": .optional(.count), "alarmProblem": .optional(.text),
     ]
     return RPCMethod(
       "node_getStatus", "The network, the view, the leader and the last block.", returns: result,

@@ -115,11 +115,14 @@ public final class NodeService<App: ReplicatedApplication>: Sendable {
       return (inspection, needsState ? host.application : nil)
     }
     var inspection = found?.0
-    if let state = found?.1?.snapshot {
+    if let application = found?.1 {
       inspection?.alerts = hooks.alerts.map {
-        NodeHealth.Alert(name: $0.name, rule: $0.rule, problem: try? $0.problem(state))
+        NodeHealth.Alert(
+          name: $0.name, rule: $0.rule, problem: try? $0.problem(application.snapshot))
       }
-      inspection?.gauges = hooks.gauges.compactMap { try? ($0.name, $0.help, $0.value(state)) }
+      inspection?.gauges = hooks.gauges.compactMap {
+        try? ($0.name, $0.help, $0.value(application.snapshot))
+      }
     }
     let space = (configuration.storage as? DataFolder).map { witan_disk_space($0.path) }
     let disk = space.flatMap { $0.total > 0 ? ($0.free, $0.total) : nil }

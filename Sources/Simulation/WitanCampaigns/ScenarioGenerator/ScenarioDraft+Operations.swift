@@ -80,7 +80,7 @@ extension ScenarioDraft {
   /// A budget that is just enough for a request with small values.
   mutating func drawBudget(_ draw: inout Draw) {
     guard draw.chance(profile.share(of: .smallBudget)), scenario.application.isStore else { return }
-    let budget = 1_024 * UInt64(scenario.operations) * draw.integer(in: 1...3)
+    let budget = 5 * UInt64(scenario.operations) * draw.integer(in: 1...3)
     scenario.budget = budget
     guard allowsOperations, scenario.epoch == 0, draw.chance(0.25) else { return }
     add(.set("block-budget", 4 * budget), from: moment(&draw), until: nil)

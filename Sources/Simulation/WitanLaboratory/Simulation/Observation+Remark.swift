@@ -30,7 +30,7 @@ extension Report {
     case .brokenInvariant(let fault): .init(detail: fault)
     case .split(let split): .init(detail: "\(split)")
     case .outdated(let lack): .init(detail: "\(lack)")
-    case .failedMigration(let reason): .init(detail: reason)
+    case .failedMigration(let reason), .failedAlarm(let reason): .init(detail: reason)
     case .impossibleMembers(_, let reason): .init(detail: "\(reason)")
     case .evidence(let proof): .init(detail: proof.words)
     case .rejected(let rejection, _, _): .init(detail: "\(rejection)")

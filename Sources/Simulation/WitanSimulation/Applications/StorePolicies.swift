@@ -68,7 +68,7 @@ private let withdrawals = Table<PublicKey, Done>("withdrawals")
 private let impossible = KeyValueStore.Command.impossible.bytes
 
 /// The shipped store under a scenario's policies.
-private struct PolicedStore<Former: ReplicatedApplication, Claim>: ReplicatedApplication,
+private struct PolicedStore<Former: ReplicatedApplication, Claim>: MembershipPolicy,
   AdmissionPolicy
 {
   typealias Command = KeyValueStore.Command
@@ -82,45 +82,52 @@ private struct PolicedStore<Former: ReplicatedApplication, Claim>: ReplicatedApp
   let policies: StorePolicies
   let former: Former
 
-  func start(in tx: inout Transaction) {
+  func start(in tx: inout Transaction) throws {
     for index in 0..<policies.entries {
       let stamp = UInt32(index).encoded
-      tx[values[stamp]] =
-        stamp + [UInt8](repeating: 0, count: index.isMultiple(of: 7) ? 1_500 : 900)
+      try tx.set(
+        values[stamp],
+        to: stamp + [UInt8](repeating: 0, count: index.isMultiple(of: 7) ? 1_500 : 900))
     }
   }
 
-  func migrate(in tx: inout Transaction) { tx[values[Array("migrated".utf8)]] = tx.block.encoded }
+  func migrate(in tx: inout Transaction) throws {
+    try tx.set(values[Array("migrated".utf8)], to: tx.block.encoded)
+  }
 
-  func apply(_ command: Command, in tx: inout Transaction) -> [UInt8]? {
+  func apply(_ command: Command, in tx: inout Transaction) throws -> [UInt8]? {
     if command.isSignal {
-      if command == .deposit { tx[withdrawals[tx.sender]] = nil }
-      if command == .withdraw { tx[withdrawals[tx.sender]] = Done() }
-      if command == .alarm { tx.wake(at: tx.now + Self.alarmDelay, with: Done()) }
+      if command == .deposit { try tx.delete(withdrawals[tx.sender]) }
+      if command == .withdraw { try tx.set(withdrawals[tx.sender], to: Done()) }
+      if command == .alarm { try tx.wake(at: tx.now + Self.alarmDelay, with: Done()) }
     }
     // The revisions differ, so that a replica which runs the wrong one gets another state.
-    if Former.self != NoApplication.self { tx[Row<SequenceNumber>("last write")] = tx.block }
-    return KeyValueStore().apply(command, in: &tx[as: KeyValueStore.self])
+    if Former.self != NoApplication.self {
+      try tx.set(Row<SequenceNumber>("last write"), to: tx.block)
+    }
+    return try KeyValueStore().apply(command, in: &tx[as: KeyValueStore.self])
   }
 
   /// Later than the empty block that certifies the command.
   private static var alarmDelay: Duration { Duration(Micros(Parameters().certificationDelay * 3)) }
 
-  func wake(_ alarm: Done, in tx: inout Transaction) { tx.emit([]) }
+  func wake(_ alarm: Done, in tx: inout Transaction) throws { try tx.emit([]) }
+
+  func mayRead(_ rows: RowRange, by reader: PublicKey, in state: Snapshot) -> Bool { false }
 
   func mayReceive(_ key: [UInt8], by reader: PublicKey, in state: Snapshot) -> Bool { true }
 
-  func nextMembers(in state: Snapshot) -> [Member]? {
-    state[values[Command.reconfigure([]).entry.key]].flatMap {
+  func nextMembers(in state: Snapshot) throws -> [Member]? {
+    try state[values[Command.reconfigure([]).entry.key]].flatMap {
       try? CBOR.decode([Member].self, from: $0)
     }
   }
 
   func isPaid(_ request: Request, in state: Snapshot) -> Bool { true }
 
-  func admits(_ request: Request, in state: Snapshot) -> Bool {
+  func admits(_ request: Request, in state: Snapshot) throws -> Bool {
     guard !request.operations.contains(impossible) else { return false }
-    guard policies.needsDeposit, state[withdrawals[request.client]] != nil else { return true }
+    guard policies.needsDeposit, try state[withdrawals[request.client]] != nil else { return true }
     let commands = request.operations.compactMap { Command($0) }
     return commands.contains(.deposit) || commands.allSatisfy(\.isSignal)
   }
@@ -163,6 +170,6 @@ extension Deployment {
     return store
   }
 
-  /// The store's value of a key.
-  public subscript(key: [UInt8]) -> [UInt8]? { snapshot[KeyValueStore.values[key]] }
+  /// The store's value of a key. Nil also if the state is damaged.
+  public subscript(key: [UInt8]) -> [UInt8]? { try? snapshot[KeyValueStore.values[key]] }
 }

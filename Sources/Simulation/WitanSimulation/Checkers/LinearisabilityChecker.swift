@@ -53,7 +53,7 @@ public struct LinearisabilityChecker: Checker {
   /// A request of an unknown or hostile client runs: its writes may take effect from now on.
   mutating func record(stray request: Request) {
     guard context.isOfStore, !honest.contains(request.client) else { return }
-    // Separate calls may fail or be deferred one by one, so any of their writes may be the last.
+    // Separate calls may fail or be sent again one by one, so any of their writes may be the last.
     for commands in request.hasSeparateCalls ? request.commands.map({ [$0] }) : [request.commands] {
       names += 1
       for (key, action) in Self.effects(of: ClientCall(.commands(commands))) {

@@ -19,8 +19,11 @@ struct SessionModel: Sendable {
 
   init(_ parameters: Parameters) { self.parameters = parameters }
 
-  /// The requests of a block that run, which updates their sessions.
-  mutating func run(_ requests: [Request], at sequence: SequenceNumber) -> [Request] {
+  /// The requests of a block that run, which updates their sessions. Those that wait for a later
+  /// block only keep their client's lower numbers out of this one.
+  mutating func run(_ requests: [Request], at sequence: SequenceNumber, waiting: [Request] = [])
+    -> [Request]
+  {
     var weight = sessions.values.reduce(0) { $0 + $1.weight }
     while weight > parameters.sessionLimit,
       let oldest = sessions.min(by: { ($0.value.sequence, $0.key) < ($1.value.sequence, $1.key) }),
@@ -30,13 +33,20 @@ struct SessionModel: Sendable {
       sessions[oldest.key] = nil
       weight -= oldest.value.weight
     }
+    var reserved: [PublicKey: UInt64] = [:]
     return requests.filter { request in
       let last = sessions[request.client]
       let expiry = request.expiry
       guard expiry >= max(sequence, last?.floor ?? floor),
         expiry.distance(after: sequence) <= parameters.sessionHorizon,
-        last.map({ request.number > $0.number }) ?? true
+        [last?.number, reserved[request.client]].allSatisfy({
+          $0.map { request.number > $0 } ?? true
+        })
       else { return false }
+      guard !waiting.contains(where: { $0.digest == request.digest }) else {
+        reserved[request.client] = request.number
+        return false
+      }
       sessions[request.client] = Session(
         number: request.number, sequence: sequence, lastExpiry: max(expiry, last?.lastExpiry ?? 0),
         floor: last?.floor ?? floor)

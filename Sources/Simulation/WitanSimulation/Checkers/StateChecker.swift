@@ -292,10 +292,9 @@ public struct StateChecker: Checker {
   /// Checks that each command which ran was called, and that its claims are true.
   private mutating func check(_ request: Request, reply: [UInt8], _ observation: Observation) {
     let results = (try? CallResult.all(in: reply)) ?? []
-    var alone = results.last == .aborted(.deferred) ? [] : [request]
+    var alone = [request]
     if request.hasSeparateCalls {
-      alone = zip(request.operations.dropFirst(), results).filter { $1 != .aborted(.deferred) }.map
-      {
+      alone = zip(request.operations.dropFirst(), results).map {
         Request(
           client: request.client, number: 0, expiry: 0, operations: [$0.0], signature: Signature())
       }
@@ -329,6 +328,7 @@ public struct StateChecker: Checker {
           sequence: frontier, bytes: bytes))
       results[request.client] = kept
     }
+    checkBudget(of: execution, observation)
     if recent.count >= Self.statesKept { recent.removeFirst() }
     recent.append((frontier, reference))
     changedBytes = execution.isCheckpoint ? 0 : changedBytes + reference.output.changedBytes
@@ -336,6 +336,18 @@ public struct StateChecker: Checker {
     recordRoot(observation)
     if states.count >= Self.statesKept { states.removeFirst() }
     states.append((frontier, reference))
+  }
+
+  /// A request runs if those before it have left some of the block's budget, and otherwise waits.
+  private mutating func checkBudget(of execution: Execution, _ observation: Observation) {
+    let costs = reference.output.costs.prefix(execution.requests.count)
+    let budget = Int(parameters(at: frontier).blockBudget)
+    if costs.dropLast().reduce(0, +) >= budget {
+      findings.add(.state, at: observation, frontier, detail: "a request ran beyond the budget")
+    }
+    if !execution.waiting.isEmpty, costs.reduce(0, +) < budget {
+      findings.add(.state, at: observation, frontier, detail: "a request waits within the budget")
+    }
   }
 
   /// A root with runs depends on the earlier checkpoints. Its rows must still be those of the

@@ -139,7 +139,7 @@ public struct ValidityChecker: Checker {
     if let parameters = execution.terms?.parameters { model.parameters = parameters }
     let ran = model.run(
       approval.block.requests.filter { governance.permits($0.client, directive: $0.isDirective) },
-      at: sequence)
+      at: sequence, waiting: execution.waiting)
     for request in ran where request.isDirective {
       governance.follow(request, at: execution.header.timestamp)
     }

@@ -265,7 +265,8 @@ extension Cluster {
     case (.validate(let block), .validated(_, let verdict)?):
       fabric.emit(.seam, index, .validated(block, verdict))
     case (_, .damaged?): break
-    case (.execute(let execution), _):
+    case (.execute(var execution), _):
+      if case .executed(let result)? = response { execution = execution.completed(by: result) }
       let governance = machines[index].host.governance
       recordRemovedFollowers(in: governance, before: execution.sequence)
       let floor = machines[index].host.sessionFloor

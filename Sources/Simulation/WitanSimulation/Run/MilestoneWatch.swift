@@ -119,6 +119,7 @@ package struct MilestoneWatch: Sendable {
     case .refusedBlock: record(.blockRefused)
     case .rejected(let rejection, _, _): if rejection.provesFault { record(.refusal) }
     case .decided, .executed, .impossibleMembers, .diverged, .migrating, .failedMigration,
+      .failedAlarm,
       .brokenInvariant:
       break
     }

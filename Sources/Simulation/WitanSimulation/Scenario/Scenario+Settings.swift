@@ -111,7 +111,7 @@ extension Scenario {
       "block-bytes", \.blockBytes, .size(1_024...UInt64(Bounds.blockBytes)),
       "maximum size of a block's requests"),
     Setting(
-      "budget", \.budget, .size(1_024...(1 << 29)),
+      "budget", \.budget, .integer(4...500_000),
       "budget of a request, and half that of a block, unless they are the default ones"),
     Setting(
       "digest-threshold", \.digestThreshold, .integer(0...UInt32.max),

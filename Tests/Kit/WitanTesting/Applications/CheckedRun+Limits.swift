@@ -67,11 +67,12 @@ extension CheckedRun {
       check: "commuting", "\(text(first.command)) and \(text(step.command)) don't commute")
   }
 
-  /// Repeats a step with too small a budget, as in a crowded block. Only traps and hangs count here.
-  func checkExceedingBudget(of block: BlockInput, from before: Sandbox<App>) {
+  /// Repeats a block with too small a budget, to find a `try!` that traps, or a `try?` that hangs.
+  func checkCaughtErrors(in block: BlockInput, from before: Sandbox<App>) {
+    let cost = max(cost, state.deployment.output.alarmCost)
     guard cost > 0 else { return }
     draw.begin(
-      activity: "in `apply` for the last step, when its budget has run out and rows appear absent")
+      activity: "when the budget of the last step ran out; use `try`, not `try!` or `try?`")
     var copy = before
     var block = block
     block.requestBudget = cost * Int(digest.bytes[0]) / 256

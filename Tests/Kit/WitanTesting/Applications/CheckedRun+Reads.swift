@@ -126,7 +126,7 @@ extension CheckedRun {
     }
     for (number, event) in zip(UInt64(1)..., state.events) where number > first.number {
       let may =
-        checks.receivers?(reader.key, event, state)
+        try checks.receivers?(reader.key, event, state)
         ?? application.mayReceive(event, by: reader.key, in: state.deployment.snapshot)
       guard may != received.contains(number) else { continue }
       throw Failure(

@@ -178,7 +178,7 @@ struct CheckedRun<App: ReplicatedApplication> {
         block.change != nil
           ? "after the upgrade" : block.requests.isEmpty ? "after an alarm" : "after the last step")
     }
-    if isNew { checkExceedingBudget(of: block, from: before) }
+    if isNew { checkCaughtErrors(in: block, from: before) }
     return effect
   }
 

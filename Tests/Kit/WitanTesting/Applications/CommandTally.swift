@@ -26,7 +26,8 @@ struct CommandTally: CustomStringConvertible {
       }
     }
     guard larger.count >= 10 else { return false }
-    return 2 * (larger.sum / larger.count) > 3 * (smaller.sum / smaller.count) + 256
+    let means = [smaller, larger].map { Double($0.sum) / Double($0.count) }
+    return means[1] > 1.5 * means[0] + 1
   }
 
   var description: String {

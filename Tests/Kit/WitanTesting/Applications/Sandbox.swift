@@ -68,18 +68,19 @@ public struct Sandbox<App: ReplicatedApplication>: Sendable {
     }
   }
 
-  public subscript<Value>(row: Row<Value>) -> Value? { deployment.snapshot[row] }
+  public subscript<Value>(row: Row<Value>) -> Value? { inspect { try $0[row] } }
 
   public subscript<Value>(row: Row<Value>, default value: @autoclosure () -> Value) -> Value {
     self[row] ?? value()
   }
 
   public subscript<Key, Value>(rows: Rows<Key, Value>) -> [(key: Key, value: Value)] {
-    let snapshot = deployment.snapshot
-    let found = Array(snapshot[rows])
-    // A promise about no rows would always hold.
-    if let fault = snapshot.fault, case .noIndex = fault { preconditionFailure("\(fault)") }
-    return found
+    inspect { try $0[rows] }
+  }
+
+  /// A test has no budget, so its read can fail only by a mistake, such as a missing index.
+  private func inspect<Value>(_ read: (Snapshot) throws -> Value) -> Value {
+    do { return try read(deployment.snapshot) } catch { preconditionFailure("\(error)") }
   }
 
   /// Executes a command in a block of its own. Throws as a client would.
@@ -157,7 +158,7 @@ public struct Sandbox<App: ReplicatedApplication>: Sendable {
       height: height.next, previous: .zero, proposer: 0, timestamp: time, epoch: 0, payload: .zero)
   }
 
-  /// Throws if an alarm is aborted, which no client of a network would learn.
+  /// Throws if an alarm or the migration fails, which no client of a network would learn.
   @discardableResult
   mutating func execute(_ block: BlockInput) throws -> [CallResult] {
     now = block.header.timestamp
@@ -166,9 +167,7 @@ public struct Sandbox<App: ReplicatedApplication>: Sendable {
     if let error = output.migrationError {
       throw Failure(check: "migration", "`migrate` was aborted: \(error)")
     }
-    if let error = output.alarmError {
-      throw Failure(check: "alarm", "an alarm was lost: \(error)")
-    }
+    if let failure = output.alarmFailures.first { throw Failure(check: "alarm", failure) }
     if isEarly {
       try add(output.events(of: App.Former.self))
     } else {

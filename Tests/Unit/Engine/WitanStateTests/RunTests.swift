@@ -110,6 +110,21 @@ struct RunTests {
     #expect(leaves.reduce(0, +) < 230, "filters let a read skip the leaves of other trees")
   }
 
+  @Test func `a merge of tiny rows doesn't replace all leaves at once`() throws {
+    var history = History()
+    try history.save(Self.rows(0..<4_000, 0, size: 1_000))
+    try history.save(Self.rows(stride(from: 0, to: 4_000, by: 2), 1, size: 0))
+    var before = try history.pages()
+    for first in stride(from: 4_000, to: 8_000, by: 40) {
+      try history.save(Self.rows(first..<first + 40, 2, size: 1_000))
+      let after = try history.pages()
+      let written = after.values.filter { before[$0.digest] == nil }.map(\.bytes.count).reduce(0, +)
+      try #require(written < 12 * 40_000)
+      before = after
+    }
+    #expect(try history.map.mergedRoot == StateMap(history.model).root)
+  }
+
   @Test func `deleted rows leave all trees at once, and cost a range nothing`() throws {
     var history = History()
     try history.save(Self.rows(0..<8_000, 0))

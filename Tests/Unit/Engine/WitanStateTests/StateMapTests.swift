@@ -102,6 +102,61 @@ struct StateMapTests {
     }
   }
 
+  @Test func `cursors that jump over deletions miss no entry of a map or its copies`() {
+    property { draw in
+      var copies = [(map: StateMap(), keys: Set<Int>())]
+      func check(_ map: StateMap, _ keys: Set<Int>) throws {
+        let (start, end) = (draw.integer(in: 0...150), draw.integer(in: 150...300))
+        let descends = draw.chance(0.5)
+        let found = try map.entries(
+          from: StateMap.key(start), below: StateMap.key(end), descending: descends
+        ).all()
+        let expected = (start..<end).filter(keys.contains).map(StateMap.key)
+        try expect(found.map(\.key) == (descends ? expected.reversed() : expected))
+      }
+      for step in UInt64(1)...30 {
+        var (map, keys) = copies.removeLast()
+        if draw.chance(0.3) { copies.append((map, keys)) }
+        let first = draw.integer(in: 0...250)
+        let chosen = first..<first + (draw.pick([1, 1, 40, 150]) ?? 0)
+        let (deletes, keeps) = (draw.chance(0.6), draw.chance(0.7))
+        let after = deletes ? keys.subtracting(chosen) : keys.union(chosen)
+        map.beginTransaction()
+        for key in chosen { try map.set(StateMap.key(key), to: deletes ? nil : []) }
+        try check(map, after)
+        map.endTransaction(keeping: keeps)
+        if draw.chance(0.1) { map.freeze(as: step) } else if draw.chance(0.1) { try map.commit() }
+        copies = copies.suffix(2) + [(map, keeps ? after : keys)]
+        for (map, keys) in copies { try check(map, keys) }
+      }
+    }
+  }
+
+  @Test(arguments: [false, true])
+  func `a second cursor doesn't read the pages of deleted entries`(descends: Bool) throws {
+    var pages: [Page] = []
+    let root = try StateMap.large(3_000).save { pages.append($0) }
+    var map = StateMap(root: root, in: MemoryPages(pages))
+    for index in 0..<3_000 where index != 1_500 { try map.set(StateMap.key(index), to: nil) }
+    let bytes = try [map.countingPages, map.countingPages].map { copy throws in
+      #expect(try copy.entries(descending: descends).all().count == 1)
+      return copy.reader.loggedBytes
+    }
+    #expect(bytes[1] < bytes[0] / 20)
+  }
+
+  @Test(arguments: [[5], [6], [1_000, 1_000]])
+  func `a proof for the lower half shows only the digest of a small upper one`(sizes: [Int]) throws
+  {
+    var map = try StateMap([[1]: [1]])
+    for (index, size) in sizes.enumerated() {
+      try map.set([0x80, UInt8(index)], to: Bytes(repeating: 0, count: size))
+    }
+    let root = try map.root
+    let top = try map.proving { try $0.value(of: [1]) }.proof.pages.first { $0.digest == root }
+    #expect(top?.bytes.count == 83 && top?.bytes.suffix(4) == [0, 0, 0, 0])
+  }
+
   @Test func `a transaction that throws changes nothing`() throws {
     var map = try StateMap([[1]: [1]])
     let long = Bytes(repeating: 0, count: StateMap.keyLimit + 1)
@@ -125,7 +180,7 @@ struct StateMapTests {
   }
 
   /// The attacker adds a leaf at each of the places where a key can part from the victim's.
-  @Test(arguments: [(32, 6), (255, 30)])
+  @Test(arguments: [(32, 7), (255, 31)])
   func `chosen keys lengthen a path by a page for each nine bytes`(length: Int, pages: Int) throws {
     let victim = Bytes(repeating: 0x55, count: length)
     var map = try StateMap([victim: []])

@@ -9,9 +9,8 @@ private struct Log: ReplicatedApplication {
   static let text = Row<[UInt8]>("text")
   var step: @Sendable (inout [UInt8], [UInt8]) -> Void = { $0 += $1 }
 
-  func apply(_ bytes: [UInt8], in tx: inout Transaction) -> [UInt8] {
-    step(&tx[Self.text, default: []], bytes)
-    return tx[Self.text, default: []].suffix(4)
+  func apply(_ bytes: [UInt8], in tx: inout Transaction) throws -> [UInt8] {
+    try tx.update(Self.text, default: []) { step(&$0, bytes) }.suffix(4)
   }
 }
 
@@ -43,11 +42,10 @@ private struct Census: ReplicatedApplication {
   static let people = Table<UInt64, Done>("people")
   var trustsItsRows = false
 
-  func apply(_ command: Command, in tx: inout Transaction) -> Int {
-    guard command == .register else { return tx[Self.people.all].count { _ in true } }
+  func apply(_ command: Command, in tx: inout Transaction) throws -> Int {
+    guard command == .register else { return try tx[Self.people.all].count { _ in true } }
     let row = Self.people[tx.block.rawValue]
-    tx[row] = Done()
-    if trustsItsRows, tx[row] == nil { trap("the row is gone") }
+    if (try? tx.set(row, to: Done())) == nil, trustsItsRows { trap("the write has failed") }
     return 1
   }
 }
@@ -72,7 +70,7 @@ private struct Census: ReplicatedApplication {
   }
 
   @Test func `a command must not trap when its budget runs out`() async throws {
-    try await examineAttack(Census(trustsItsRows: true)).expect("budget has run out", steps: 1)
+    try await examineAttack(Census(trustsItsRows: true)).expect("not `try!` or `try?`", steps: 1)
   }
 
   @Test(.cases(12)) func `invariants, models, commutation and limits are checked`() async throws {

@@ -9,9 +9,9 @@ struct GuestList: ReplicatedApplication {
   static let settings = Settings(name: "guests")
   static let names = Row<Set<String>>("names")
 
-  func apply(_ name: String, in tx: inout Transaction) -> String {
-    tx[Self.names, default: []].insert(name)
-    return tx[Self.names, default: []].joined(separator: ",")
+  func apply(_ name: String, in tx: inout Transaction) throws -> String {
+    try tx.update(Self.names, default: []) { $0.insert(name) }
+    return try tx[Self.names, default: []].joined(separator: ",")
   }
 }
 
@@ -19,14 +19,15 @@ func attackGuestList() async throws { try await attack(GuestList()) }
 // page
 struct SortedGuestList: ReplicatedApplication {
   struct EmptyName: Codable, Error {}
+  typealias Failure = EmptyName
 
   static let settings = Settings(name: "guests")
   static let names = Row<Set<String>>("names")
 
-  func apply(_ name: String, in tx: inout Transaction) throws(EmptyName) -> String {
+  func apply(_ name: String, in tx: inout Transaction) throws -> String {
     guard !name.isEmpty else { throw EmptyName() }
-    tx[Self.names, default: []].insert(name)
-    return tx[Self.names, default: []].sorted().joined(separator: ",")
+    try tx.update(Self.names, default: []) { $0.insert(name) }
+    return try tx[Self.names, default: []].sorted().joined(separator: ",")
   }
 }
 // page

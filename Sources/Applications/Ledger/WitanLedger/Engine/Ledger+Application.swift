@@ -9,7 +9,7 @@ extension Ledger.Rules: AdmissionPolicy {
   /// Whether all operations of a request are valid ledger operations. A request may contain one
   /// ring signature or counterexample, because verifying it may take as long as hundreds of
   /// signatures.
-  public func admits(_ request: Request, in state: Snapshot) -> Bool {
+  public func admits(_ request: Request, in state: Snapshot) throws -> Bool {
     // Only the canonical encoding, by whose first bytes later checks recognise claims.
     let operations = try? request.commands.map { try LedgerOperation(decoding: $0) }
     return operations != nil

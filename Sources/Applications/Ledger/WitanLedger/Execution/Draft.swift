@@ -18,10 +18,10 @@ struct Draft {
   /// Runs `body` on a draft, and writes its changes.
   static func run(
     in tx: inout Ledger.Rules.Transaction, _ body: (inout Draft) throws(LedgerRefusal) -> Void
-  ) throws(LedgerRefusal) {
+  ) throws {
     var draft = Draft(state: tx.state)
     try body(&draft)
-    for (key, record) in try (consume draft).changes() { tx[key.row] = record }
+    for (key, record) in try (consume draft).changes() { try tx.set(key.row, to: record) }
   }
 
   mutating func record(_ key: StateKey) throws(LedgerRefusal) -> Record? {
@@ -37,7 +37,9 @@ struct Draft {
       entries.count <= Self.linearSearchLimit
       ? entries.firstIndex { $0.key == key } : indexes[key]
     if let known { return known }
-    let record = state[key.row]
+    let record: Record?
+    // The client gets the reason, and not this refusal: the failed read has ended its call.
+    do { record = try state[key.row] } catch { throw .unreadable }
     entries.append(Entry(key: key, before: record, now: record))
     let index = entries.count - 1
     if entries.count == Self.linearSearchLimit + 1 {

@@ -16,7 +16,10 @@ extension Ledger {
   public mutating func execute(
     _ requests: [Request], in header: BlockHeader
   ) throws(LedgerRefusal) -> [LedgerReceipt] {
-    try execute(BlockInput(header, requests: requests))
+    // No later block would take a request that had to wait.
+    var parameters = Parameters()
+    parameters.blockBudget = .max
+    return try execute(BlockInput(header, requests: requests, under: parameters))
   }
 
   /// The same for a block that may follow a change of the network.
@@ -45,7 +48,7 @@ extension Ledger {
 
 extension Ledger.Rules: BlockPolicy {
   public mutating func begin(_ block: BlockInput, in tx: inout Transaction) throws {
-    findDoubleSpends(in: block.requests, &tx)
+    try findDoubleSpends(in: block.requests, &tx)
     awaitedMembers = block.awaitedMembers
     let context = context(of: tx)
     try Draft.run(in: &tx) { (draft) throws(LedgerRefusal) in
@@ -58,7 +61,7 @@ extension Ledger.Rules: BlockPolicy {
   }
 
   /// If an account uses one nonce for two different operations within a block, both are refused.
-  private mutating func findDoubleSpends(in requests: [Request], _ tx: inout Transaction) {
+  private mutating func findDoubleSpends(in requests: [Request], _ tx: inout Transaction) throws {
     var seen: [AccountNonce: LedgerOperation] = [:]
     let counts = Dictionary(requests.map { ($0.client, $0.operations.count) }, uniquingKeysWith: +)
     for request in requests where counts[request.client] != 1 {
@@ -68,17 +71,17 @@ extension Ledger.Rules: BlockPolicy {
         guard let other = seen.updateValue(operation, forKey: used), other != operation,
           conflicts.insert(used).inserted
         else { continue }
-        tx.emit(.doubleSpent(request.client, nonce: nonce))
+        try tx.emit(.doubleSpent(request.client, nonce: nonce))
       }
     }
   }
 
   /// Sells places among the block's verifications. The fee is kept even if the request is refused,
   /// and a client that can't pay takes no place.
-  public mutating func charge(_ request: Request, in tx: inout Transaction) throws(LedgerRefusal) {
+  public mutating func charge(_ request: Request, in tx: inout Transaction) throws {
     let count = request.operations.count(where: LedgerOperation.needsVerification)
     guard count > 0 else { return }
-    guard verifications + count <= Ledger.verificationLimit else { throw .crowded }
+    guard verifications + count <= Ledger.verificationLimit else { throw LedgerRefusal.crowded }
     let context = context(of: tx)
     try Draft.run(in: &tx) { (draft) throws(LedgerRefusal) in
       try draft.charge(context.economy.fees.verification.times(UInt64(count)), in: context)
@@ -87,8 +90,8 @@ extension Ledger.Rules: BlockPolicy {
   }
 
   /// An idle network makes a block for the next choice of members.
-  public func deadline(in state: Snapshot) -> Timestamp? {
-    let seating = state[StateKey.seating.row].seating
+  public func deadline(in state: Snapshot) throws -> Timestamp? {
+    let seating = try state[StateKey.seating.row].seating
     return seating.isOutdated ? seating.nextChoice : nil
   }
 }
@@ -100,7 +103,9 @@ struct AccountNonce: Hashable, Sendable {
 
 extension Ledger {
   /// The ledger's commands and table. Its client is an `ApplicationClient<Ledger.Rules>`.
-  public struct Rules: ReplicatedApplication {
+  public struct Rules: MembershipPolicy {
+    public typealias Failure = LedgerRefusal
+
     public static let records = Table<StateKey, Record>("r", .public)
     /// A refused operation pays nothing for the signatures that it had verified.
     public static let settings = Settings(name: "ledger", tables: [records], sharesRequests: false)
@@ -122,9 +127,9 @@ extension Ledger {
 
     public func start(in tx: inout Transaction) throws { try Draft.run(in: &tx, founding.write) }
 
-    public func nextMembers(in state: Snapshot) -> [Member]? {
-      state[StateKey.chosenMembers.row].epochMembers?.seats.compactMap { seat in
-        state[StateKey.validator(seat.id).row].validator.map {
+    public func nextMembers(in state: Snapshot) throws -> [Member]? {
+      try state[StateKey.chosenMembers.row].epochMembers?.seats.compactMap { seat in
+        try state[StateKey.validator(seat.id).row].validator.map {
           Member(id: seat.id, key: $0.key, power: seat.power)
         }
       }
@@ -132,16 +137,16 @@ extension Ledger {
 
     public func apply(
       _ operation: LedgerOperation, in tx: inout Transaction
-    ) throws(LedgerRefusal) -> Done {
+    ) throws -> Done {
       if let nonce = operation.spends, conflicts.contains(.init(account: tx.sender, nonce: nonce)) {
-        throw .doubleSpend
+        throw LedgerRefusal.doubleSpend
       }
       var events: [Ledger.Event] = []
       let context = context(of: tx)
       try Draft.run(in: &tx) { (draft) throws(LedgerRefusal) in
         try operation.run(on: &draft, &events, in: context)
       }
-      for event in events { tx.emit(event) }
+      for event in events { try tx.emit(event) }
       return Done()
     }
 

@@ -8,9 +8,9 @@ struct ContractDraft {
   let network: Contracts.Network
   private(set) var gain: Int128 = 0
 
-  mutating func write<Value: Holding>(_ value: Value?, to row: Row<Value>) {
-    gain += (value?.holdings ?? 0) - (tx[row]?.holdings ?? 0)
-    tx[row] = value
+  mutating func write<Value: Holding>(_ value: Value?, to row: Row<Value>) throws {
+    gain += try (value?.holdings ?? 0) - (tx[row]?.holdings ?? 0)
+    try tx.set(row, to: value)
   }
 }
 
@@ -35,41 +35,41 @@ extension Treasury: Holding {
 }
 
 extension ContractDraft {
-  mutating func clock() throws(ContractRefusal) -> L1Block { try required(L1.clock) }
-  mutating func head() throws(ContractRefusal) -> ChainHead { try required(L1.head) }
-  mutating func treasury() throws(ContractRefusal) -> Treasury { try required(L1.treasury) }
-  mutating func registry() throws(ContractRefusal) -> Registry { try required(L1.registry) }
-  mutating func nextSeed() throws(ContractRefusal) -> NextSeed { try required(L1.seed) }
+  mutating func clock() throws -> L1Block { try required(L1.clock) }
+  mutating func head() throws -> ChainHead { try required(L1.head) }
+  mutating func treasury() throws -> Treasury { try required(L1.treasury) }
+  mutating func registry() throws -> Registry { try required(L1.registry) }
+  mutating func nextSeed() throws -> NextSeed { try required(L1.seed) }
 
-  private func required<Value>(_ row: Row<Value>) throws(ContractRefusal) -> Value {
-    guard let value = tx[row] else { throw .unreadable }
+  private func required<Value>(_ row: Row<Value>) throws -> Value {
+    guard let value = try tx[row] else { throw ContractRefusal.unreadable }
     return value
   }
 
-  mutating func account(_ key: PublicKey) throws(ContractRefusal) -> L1Account {
-    tx[L1.accounts[key]] ?? L1Account()
+  mutating func account(_ key: PublicKey) throws -> L1Account {
+    try tx[L1.accounts[key]] ?? L1Account()
   }
 
-  mutating func epoch() throws(ContractRefusal) -> Epoch {
+  mutating func epoch() throws -> Epoch {
     rules.timetable.epoch(at: try clock().time)
   }
 
-  mutating func slot() throws(ContractRefusal) -> SlotNumber {
+  mutating func slot() throws -> SlotNumber {
     rules.timetable.slot(at: try clock().time)
   }
 
   /// Adds to the balance of an account.
-  mutating func pay(_ amount: Amount, to key: PublicKey) throws(ContractRefusal) {
+  mutating func pay(_ amount: Amount, to key: PublicKey) throws {
     var account = try account(key)
     account.balance = try account.balance.adding(amount)
-    write(account, to: L1.accounts[key])
+    try write(account, to: L1.accounts[key])
   }
 
   /// Adds to the rewards that an account can claim.
-  mutating func credit(_ amount: Amount, to key: PublicKey) throws(ContractRefusal) {
+  mutating func credit(_ amount: Amount, to key: PublicKey) throws {
     var account = try account(key)
     account.claimable = try account.claimable.adding(amount)
-    write(account, to: L1.accounts[key])
+    try write(account, to: L1.accounts[key])
   }
 }
 

@@ -3,6 +3,8 @@ import WitanLedger
 
 /// The calls and tables of the contracts. Their client is an `ApplicationClient<L1>`.
 public struct L1: ReplicatedApplication {
+  public typealias Failure = ContractRefusal
+
   public static let clock = Row<L1Block>("clock", .public)
   public static let head = Row<ChainHead>("head", .public)
   public static let treasury = Row<Treasury>("treasury", .public)
@@ -35,8 +37,8 @@ public struct L1: ReplicatedApplication {
 
   public func apply(
     _ call: ContractCall, in tx: inout Transaction
-  ) throws(ContractRefusal) -> Done {
-    try run(in: &tx) { (draft) throws(ContractRefusal) in
+  ) throws -> Done {
+    try run(in: &tx) { draft in
       try draft.perform(call, from: draft.tx.sender)
     }
     return Done()
@@ -48,22 +50,23 @@ public struct L1: ReplicatedApplication {
 
   public func answer(
     _ validator: PublicKey, for reader: PublicKey, in state: Snapshot
-  ) throws(ContractRefusal) -> L1Status {
-    guard let clock = state[L1.clock], let head = state[L1.head], let seed = state[L1.seed],
-      let committee = state[L1.committees[head.nextEpoch.previous]]
-    else { throw .unreadable }
-    return L1Status(
+  ) throws -> L1Status {
+    guard let clock = try state[L1.clock], let head = try state[L1.head],
+      let seed = try state[L1.seed],
+      let committee = try state[L1.committees[head.nextEpoch.previous]]
+    else { throw ContractRefusal.unreadable }
+    return try L1Status(
       clock: clock, head: head, committee: committee, stake: state[L1.stakes[validator]],
       hasContributed: seed.contributors.contains(validator))
   }
 
   /// Throws if the total value would change.
   func run(
-    in tx: inout Transaction, _ body: (inout ContractDraft) throws(ContractRefusal) -> Void
-  ) throws(ContractRefusal) {
+    in tx: inout Transaction, _ body: (inout ContractDraft) throws -> Void
+  ) throws {
     var draft = ContractDraft(tx: tx, rules: rules, network: network)
     try body(&draft)
-    guard draft.gain == 0 else { throw .unbalanced }
+    guard draft.gain == 0 else { throw ContractRefusal.unbalanced }
     tx = draft.tx
   }
 }
@@ -82,15 +85,15 @@ public struct L1Status: Codable, Sendable {
 /// signers.
 extension L1: BlockPolicy {
   public func begin(_ block: BlockInput, in tx: inout Transaction) throws {
-    try run(in: &tx) { (draft) throws(ContractRefusal) in try draft.begin(L1Block(block.header)) }
+    try run(in: &tx) { draft in try draft.begin(L1Block(block.header)) }
   }
 
   /// L1 has no fees.
   public func charge(_ request: Request, in tx: inout Transaction) throws(ContractRefusal) {}
 
   /// Each epoch needs a block that draws its committee.
-  public func deadline(in state: Snapshot) -> Timestamp? {
-    state[L1.head].map {
+  public func deadline(in state: Snapshot) throws -> Timestamp? {
+    try state[L1.head].map {
       Timestamp(rules.timetable.start(of: rules.timetable.firstSlot(of: $0.nextEpoch)))
     }
   }
@@ -99,9 +102,9 @@ extension L1: BlockPolicy {
 extension L1: AdmissionPolicy {
   /// Without fees, L1 serves only keys with a role or with tokens. A withdrawn stake leaves an
   /// account.
-  public func isPaid(_ request: Request, in state: Snapshot) -> Bool {
+  public func isPaid(_ request: Request, in state: Snapshot) throws -> Bool {
     let key = request.client
-    return rules.owners.contains(key) || key == rules.slasher || state[L1.stakes[key]] != nil
+    return try rules.owners.contains(key) || key == rules.slasher || state[L1.stakes[key]] != nil
       || state[L1.accounts[key]] != nil
   }
 

@@ -4,36 +4,38 @@ import Witan
 extension ContractDraft {
   mutating func propose(
     _ calls: [ContractCall], from sender: PublicKey
-  ) throws(ContractRefusal) {
-    guard rules.owners.contains(sender) else { throw .notOwner }
-    guard !calls.isEmpty, !calls.contains(where: \.isProposal) else { throw .emptyProposal }
+  ) throws {
+    guard rules.owners.contains(sender) else { throw ContractRefusal.notOwner }
+    guard !calls.isEmpty, !calls.contains(where: \.isProposal) else {
+      throw ContractRefusal.emptyProposal
+    }
     var registry = try registry()
     let id = registry.proposals
     registry.proposals += 1
-    tx[L1.registry] = registry
-    tx[L1.proposals[id]] = Proposal(calls: calls)
-    tx.emit(.proposed(id))
+    try tx.set(L1.registry, to: registry)
+    try tx.set(L1.proposals[id], to: Proposal(calls: calls))
+    try tx.emit(.proposed(id))
   }
 
-  mutating func approve(_ id: UInt64, from sender: PublicKey) throws(ContractRefusal) {
-    guard rules.owners.contains(sender) else { throw .notOwner }
-    guard var proposal = tx[L1.proposals[id]] else { throw .noProposal }
-    guard !proposal.isExecuted else { throw .executedAlready }
-    guard !proposal.approvals.contains(sender) else { throw .approvedAlready }
+  mutating func approve(_ id: UInt64, from sender: PublicKey) throws {
+    guard rules.owners.contains(sender) else { throw ContractRefusal.notOwner }
+    guard var proposal = try tx[L1.proposals[id]] else { throw ContractRefusal.noProposal }
+    guard !proposal.isExecuted else { throw ContractRefusal.executedAlready }
+    guard !proposal.approvals.contains(sender) else { throw ContractRefusal.approvedAlready }
     proposal.approvals.append(sender)
-    tx[L1.proposals[id]] = proposal
-    tx.emit(.approved(id, count: proposal.approvals.count))
+    try tx.set(L1.proposals[id], to: proposal)
+    try tx.emit(.approved(id, count: proposal.approvals.count))
   }
 
-  mutating func execute(_ id: UInt64, from sender: PublicKey) throws(ContractRefusal) {
-    guard rules.owners.contains(sender) else { throw .notOwner }
-    guard var proposal = tx[L1.proposals[id]] else { throw .noProposal }
-    guard !proposal.isExecuted else { throw .executedAlready }
-    guard proposal.approvals.count >= rules.approvals else { throw .tooFewApprovals }
+  mutating func execute(_ id: UInt64, from sender: PublicKey) throws {
+    guard rules.owners.contains(sender) else { throw ContractRefusal.notOwner }
+    guard var proposal = try tx[L1.proposals[id]] else { throw ContractRefusal.noProposal }
+    guard !proposal.isExecuted else { throw ContractRefusal.executedAlready }
+    guard proposal.approvals.count >= rules.approvals else { throw ContractRefusal.tooFewApprovals }
     proposal.isExecuted = true
-    tx[L1.proposals[id]] = proposal
+    try tx.set(L1.proposals[id], to: proposal)
     for call in proposal.calls { try perform(call, from: RollupRules.governance) }
-    tx.emit(.executed(id))
+    try tx.emit(.executed(id))
   }
 }
 

@@ -5,127 +5,129 @@ import WitanLedger
 extension ContractDraft {
   mutating func stake(
     _ amount: Amount, of key: PublicKey, from sender: PublicKey
-  ) throws(ContractRefusal) {
-    guard key == sender else { throw .notYourKey }
-    guard tx[L1.stakes[key]] == nil else { throw .stakedAlready }
-    guard amount >= rules.minimumStake else { throw .belowMinimum }
-    guard amount <= rules.maximumStake else { throw .aboveMaximum }
+  ) throws {
+    guard key == sender else { throw ContractRefusal.notYourKey }
+    guard try tx[L1.stakes[key]] == nil else { throw ContractRefusal.stakedAlready }
+    guard amount >= rules.minimumStake else { throw ContractRefusal.belowMinimum }
+    guard amount <= rules.maximumStake else { throw ContractRefusal.aboveMaximum }
     var account = try account(sender)
     account.balance = try account.balance.taking(amount)
-    write(account, to: L1.accounts[sender])
+    try write(account, to: L1.accounts[sender])
     var registry = try registry()
     let id = ReplicaID(registry.stakes)
     registry.stakes &+= 1
-    tx[L1.registry] = registry
-    write(
+    try tx.set(L1.registry, to: registry)
+    try write(
       StakeRecord(amount: amount, state: .queued, lastSeen: try epoch(), id: id), to: L1.stakes[key]
     )
-    tx.emit(.staked(key, amount))
+    try tx.emit(.staked(key, amount))
   }
 
-  mutating func exitStake(of key: PublicKey, from sender: PublicKey) throws(ContractRefusal) {
-    guard key == sender else { throw .notYourKey }
-    guard let stake = tx[L1.stakes[key]] else { throw .notStaked }
+  mutating func exitStake(of key: PublicKey, from sender: PublicKey) throws {
+    guard key == sender else { throw ContractRefusal.notYourKey }
+    guard let stake = try tx[L1.stakes[key]] else { throw ContractRefusal.notStaked }
     try leave(stake, of: key)
   }
 
-  mutating func withdraw(_ key: PublicKey, from sender: PublicKey) throws(ContractRefusal) {
-    guard key == sender else { throw .notYourKey }
-    guard let stake = tx[L1.stakes[key]] else { throw .notStaked }
+  mutating func withdraw(_ key: PublicKey, from sender: PublicKey) throws {
+    guard key == sender else { throw ContractRefusal.notYourKey }
+    guard let stake = try tx[L1.stakes[key]] else { throw ContractRefusal.notStaked }
     guard case .leaving(let due) = stake.state, try epoch() >= due, try !hasUnverifiedBlock(key)
-    else { throw .graceRunning }
-    write(nil, to: L1.stakes[key])
-    tx[L1.publications[key]] = nil
-    tx[L1.lastProposals[key]] = nil
-    for (name, _) in tx[L1.data[first: key]] { tx[L1.data[name]] = nil }
+    else { throw ContractRefusal.graceRunning }
+    try write(nil, to: L1.stakes[key])
+    try tx.delete(L1.publications[key])
+    try tx.delete(L1.lastProposals[key])
+    for (name, _) in try tx[L1.data[first: key]] { try tx.delete(L1.data[name]) }
     try pay(stake.amount, to: key)
-    tx.emit(.withdrawn(key, stake.amount))
+    try tx.emit(.withdrawn(key, stake.amount))
   }
 
-  mutating func addValidator(_ key: PublicKey, from sender: PublicKey) throws(ContractRefusal) {
-    guard sender == RollupRules.governance else { throw .notGovernance }
-    guard var stake = tx[L1.stakes[key]] else { throw .notStaked }
+  mutating func addValidator(_ key: PublicKey, from sender: PublicKey) throws {
+    guard sender == RollupRules.governance else { throw ContractRefusal.notGovernance }
+    guard var stake = try tx[L1.stakes[key]] else { throw ContractRefusal.notStaked }
     switch stake.state {
-    case .active: throw .activeAlready
-    case .leaving: throw .leavingAlready
+    case .active: throw ContractRefusal.activeAlready
+    case .leaving: throw ContractRefusal.leavingAlready
     case .queued: break
     }
     // The stake may have been slashed in the queue.
-    guard stake.amount >= rules.minimumStake else { throw .belowMinimum }
+    guard stake.amount >= rules.minimumStake else { throw ContractRefusal.belowMinimum }
     var registry = try registry()
     stake.state = .active(index: registry.active)
     // The next epoch's seed may be known already, and the key chosen to win with it.
     stake.firstEpoch = try epoch().advanced(by: 2)
     stake.lastSeen = try epoch()
-    write(stake, to: L1.stakes[key])
-    tx[L1.seats[registry.active]] = key
+    try write(stake, to: L1.stakes[key])
+    try tx.set(L1.seats[registry.active], to: key)
     registry.active += 1
-    tx[L1.registry] = registry
-    tx.emit(.activated(key))
+    try tx.set(L1.registry, to: registry)
+    try tx.emit(.activated(key))
   }
 
-  mutating func removeValidator(_ key: PublicKey, from sender: PublicKey) throws(ContractRefusal) {
-    guard sender == RollupRules.governance else { throw .notGovernance }
-    guard let stake = tx[L1.stakes[key]], case .active = stake.state else {
-      throw .notActive
+  mutating func removeValidator(_ key: PublicKey, from sender: PublicKey) throws {
+    guard sender == RollupRules.governance else { throw ContractRefusal.notGovernance }
+    guard let stake = try tx[L1.stakes[key]], case .active = stake.state else {
+      throw ContractRefusal.notActive
     }
     try leave(stake, of: key)
   }
 
   /// Deactivates a stake. It won't be drawn again, but stays in current committees until their
   /// epoch ends.
-  mutating func leave(_ stake: StakeRecord, of key: PublicKey) throws(ContractRefusal) {
+  mutating func leave(_ stake: StakeRecord, of key: PublicKey) throws {
     var stake = stake
     switch stake.state {
-    case .leaving: throw .leavingAlready
+    case .leaving: throw ContractRefusal.leavingAlready
     case .queued: break
     case .active(let index): try removeSeat(index)
     }
     let due = try epoch().advanced(by: rules.graceEpochs)
     stake.state = .leaving(due: due)
-    write(stake, to: L1.stakes[key])
-    tx.emit(.left(key, due: due))
+    try write(stake, to: L1.stakes[key])
+    try tx.emit(.left(key, due: due))
   }
 
   /// Fills the gap with the last validator, so that the list stays contiguous.
-  private mutating func removeSeat(_ index: UInt64) throws(ContractRefusal) {
+  private mutating func removeSeat(_ index: UInt64) throws {
     var registry = try registry()
     let last = registry.active - 1
     if index != last {
-      guard let moved = tx[L1.seats[last]],
-        var stake = tx[L1.stakes[moved]]
-      else { throw .unreadable }
+      guard let moved = try tx[L1.seats[last]],
+        var stake = try tx[L1.stakes[moved]]
+      else { throw ContractRefusal.unreadable }
       stake.state = .active(index: index)
-      write(stake, to: L1.stakes[moved])
-      tx[L1.seats[index]] = moved
+      try write(stake, to: L1.stakes[moved])
+      try tx.set(L1.seats[index], to: moved)
     }
-    tx[L1.seats[last]] = nil
+    try tx.delete(L1.seats[last])
     registry.active = last
-    tx[L1.registry] = registry
+    try tx.set(L1.registry, to: registry)
   }
 
   /// An attestation may take until the end of the next epoch to arrive.
   mutating func attest(
     to tip: BlockNumber, _ archive: Digest, in slot: SlotNumber, from sender: PublicKey
-  ) throws(ContractRefusal) {
-    guard var stake = tx[L1.stakes[sender]], stake.isActive else { throw .notActive }
+  ) throws {
+    guard var stake = try tx[L1.stakes[sender]], stake.isActive else {
+      throw ContractRefusal.notActive
+    }
     let epoch = rules.timetable.epoch(of: slot)
     let head = try head()
     guard slot >= stake.attested.upperBound, try slot <= self.slot().next,
       try epoch.next >= self.epoch()
-    else { throw .slotClosed }
+    else { throw ContractRefusal.slotClosed }
     if (tip, archive) != (head.pending, head.archive) {
-      guard let next = tx[L1.blocks[tip.next]]?.header, next.previous == archive,
+      guard let next = try tx[L1.blocks[tip.next]]?.header, next.previous == archive,
         rules.timetable.epoch(of: next.slot).next >= epoch
-      else { throw .notOnTip }
+      else { throw ContractRefusal.notOnTip }
     }
     stake.attested =
       (slot == stake.attested.upperBound ? stake.attested.lowerBound : slot)..<slot.next
     if slot.next.distance(after: stake.attested.lowerBound) >= RollupRules.presenceSlots {
       stake.lastSeen = try self.epoch()
-      tx.emit(.present(sender))
+      try tx.emit(.present(sender))
     }
-    write(stake, to: L1.stakes[sender])
+    try write(stake, to: L1.stakes[sender])
   }
 }
 
@@ -140,7 +142,7 @@ extension ContractDraft {
 extension ContractDraft {
   /// Draws the committee of the current epoch, unless it exists. Epochs without an L1 block get
   /// none, because no validator could have known it.
-  mutating func drawCommittee(of epoch: Epoch) throws(ContractRefusal) {
+  mutating func drawCommittee(of epoch: Epoch) throws {
     var head = try head()
     guard epoch >= head.nextEpoch else { return }
     try slashWithheldContributions(in: head.nextEpoch.previous)
@@ -151,7 +153,7 @@ extension ContractDraft {
       let since = Epoch(epoch.rawValue - rules.idleEpochs)
       if since > head.seenSince {
         head.seenSince = since
-        tx.emit(.committeeNarrowed(since: since))
+        try tx.emit(.committeeNarrowed(since: since))
       }
     }
     let count = try registry().active
@@ -160,20 +162,20 @@ extension ContractDraft {
     if quiet / 3 >= rules.idleEpochs { members = Array(members.prefix(1)) }
     if members.isEmpty { members = try drawn(epoch, from: count, seenSince: 0) }
     head.nextEpoch = epoch.next
-    tx[L1.head] = head
+    try tx.set(L1.head, to: head)
     let committee = Committee(epoch: epoch, seed: try nextSeed().value, members: members)
-    tx[L1.seed] = NextSeed(value: SHA256.hash(committee.seedInput))
-    tx[L1.committees[epoch]] = committee
-    tx.emit(.committeeDrawn(epoch, size: members.count))
+    try tx.set(L1.seed, to: NextSeed(value: SHA256.hash(committee.seedInput)))
+    try tx.set(L1.committees[epoch], to: committee)
+    try tx.emit(.committeeDrawn(epoch, size: members.count))
   }
 
   private mutating func drawn(
     _ epoch: Epoch, from count: UInt64, seenSince: Epoch
-  ) throws(ContractRefusal) -> [PublicKey] {
+  ) throws -> [PublicKey] {
     var lottery = Lottery(seed: try nextSeed().value, size: rules.committeeSize)
     for index in 0..<count {
       let key = try validator(at: index)
-      guard let stake = tx[L1.stakes[key]] else { throw .unreadable }
+      guard let stake = try tx[L1.stakes[key]] else { throw ContractRefusal.unreadable }
       if stake.lastSeen >= seenSince { lottery.add(rules.tickets(of: stake, in: epoch), of: key) }
     }
     // The best ticket gets the seat of the first slot. If slots began at any other rank, a
@@ -183,8 +185,8 @@ extension ContractDraft {
     return Array(winners.suffix(first) + winners.dropLast(first))
   }
 
-  private func validator(at index: UInt64) throws(ContractRefusal) -> PublicKey {
-    guard let stored = tx[L1.seats[index]] else { throw .unreadable }
+  private func validator(at index: UInt64) throws -> PublicKey {
+    guard let stored = try tx[L1.seats[index]] else { throw ContractRefusal.unreadable }
     return stored
   }
 }

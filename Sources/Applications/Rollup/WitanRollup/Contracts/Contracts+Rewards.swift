@@ -6,54 +6,54 @@ extension ContractDraft {
   /// Pays a reward, limited by the available funds.
   mutating func reward(
     _ amount: Amount, to key: PublicKey, for merit: ContractEvent.RewardReason
-  ) throws(ContractRefusal) {
+  ) throws {
     var treasury = try treasury()
     let paid = min(amount, treasury.rewards)
     guard paid > 0 else { return }
     treasury.rewards = try treasury.rewards.taking(paid)
-    write(treasury, to: L1.treasury)
+    try write(treasury, to: L1.treasury)
     try credit(paid, to: key)
-    tx.emit(.rewarded(key, paid, merit))
+    try tx.emit(.rewarded(key, paid, merit))
   }
 
-  mutating func payFees(_ fees: Amount, to key: PublicKey) throws(ContractRefusal) {
+  mutating func payFees(_ fees: Amount, to key: PublicKey) throws {
     guard fees > 0 else { return }
     var treasury = try treasury()
     treasury.deposits = try treasury.deposits.taking(fees)
-    write(treasury, to: L1.treasury)
+    try write(treasury, to: L1.treasury)
     try credit(fees, to: key)
-    tx.emit(.rewarded(key, fees, .fees))
+    try tx.emit(.rewarded(key, fees, .fees))
   }
 
   mutating func allocateRewards(
     _ amount: Amount, to key: PublicKey, from sender: PublicKey
-  ) throws(ContractRefusal) {
-    guard sender == RollupRules.governance else { throw .notGovernance }
+  ) throws {
+    guard sender == RollupRules.governance else { throw ContractRefusal.notGovernance }
     var treasury = try treasury()
     treasury.free = try treasury.free.taking(amount)
     if key == RollupRules.rollup { treasury.rewards = try treasury.rewards.adding(amount) }
-    write(treasury, to: L1.treasury)
+    try write(treasury, to: L1.treasury)
     if key != RollupRules.rollup { try credit(amount, to: key) }
-    tx.emit(.allocated(key, amount))
+    try tx.emit(.allocated(key, amount))
   }
 
-  mutating func pullRewards(to sender: PublicKey) throws(ContractRefusal) {
+  mutating func pullRewards(to sender: PublicKey) throws {
     var account = try account(sender)
     let amount = account.claimable
-    guard amount > 0 else { throw .nothingToPull }
+    guard amount > 0 else { throw ContractRefusal.nothingToPull }
     account.claimable = 0
     account.balance = try account.balance.adding(amount)
-    write(account, to: L1.accounts[sender])
-    tx.emit(.pulled(sender, amount))
+    try write(account, to: L1.accounts[sender])
+    try tx.emit(.pulled(sender, amount))
   }
 }
 
 /// Slashing, by the slasher's key or by the contracts themselves.
 extension ContractDraft {
-  mutating func slash(_ keys: [PublicKey], from sender: PublicKey) throws(ContractRefusal) {
-    guard sender == rules.slasher else { throw .notSlasher }
-    guard !keys.isEmpty else { throw .emptyList }
-    guard Set(keys).count == keys.count else { throw .duplicateKey }
+  mutating func slash(_ keys: [PublicKey], from sender: PublicKey) throws {
+    guard sender == rules.slasher else { throw ContractRefusal.notSlasher }
+    guard !keys.isEmpty else { throw ContractRefusal.emptyList }
+    guard Set(keys).count == keys.count else { throw ContractRefusal.duplicateKey }
     for key in keys { try slashStake(rules.slashShare, of: key, for: .named) }
   }
 
@@ -63,13 +63,13 @@ extension ContractDraft {
   mutating func slashStake(
     _ share: UInt64, of key: PublicKey, for offence: ContractEvent.Offence,
     atLeast least: Amount = 0
-  ) throws(ContractRefusal) {
-    guard var stake = tx[L1.stakes[key]] else { return }
+  ) throws {
+    guard var stake = try tx[L1.stakes[key]] else { return }
     let taken = max(stake.amount.share(share, of: 10_000), min(stake.amount, least))
     stake.amount = try stake.amount.taking(taken)
-    write(stake, to: L1.stakes[key])
+    try write(stake, to: L1.stakes[key])
     try burn(taken)
-    tx.emit(.slashed(key, taken, offence))
+    try tx.emit(.slashed(key, taken, offence))
     if offence == .named || offence == .invalidBlock, stake.isActive {
       return try leave(stake, of: key)
     }
@@ -82,7 +82,7 @@ extension ContractDraft {
   /// aren't sufficient, they remain untouched.
   private mutating func topUp(
     _ stake: inout StakeRecord, of key: PublicKey
-  ) throws(ContractRefusal) {
+  ) throws {
     var account = try account(key)
     let means = try account.claimable.adding(account.balance)
     let missing = try rules.minimumStake.taking(stake.amount)
@@ -92,14 +92,14 @@ extension ContractDraft {
     account.claimable = try account.claimable.taking(earned)
     account.balance = try account.balance.taking(try paid.taking(earned))
     stake.amount = try stake.amount.adding(paid)
-    write(account, to: L1.accounts[key])
-    write(stake, to: L1.stakes[key])
-    tx.emit(.toppedUp(key, paid))
+    try write(account, to: L1.accounts[key])
+    try write(stake, to: L1.stakes[key])
+    try tx.emit(.toppedUp(key, paid))
   }
 
-  mutating func burn(_ amount: Amount) throws(ContractRefusal) {
+  mutating func burn(_ amount: Amount) throws {
     var treasury = try treasury()
     treasury.burnt = try treasury.burnt.adding(amount)
-    write(treasury, to: L1.treasury)
+    try write(treasury, to: L1.treasury)
   }
 }

@@ -4,43 +4,49 @@ import Witan
 extension ContractDraft {
   /// The state keeps only the latest publications of keys with a
   /// stake, so publishing can't grow it.
-  mutating func publish(_ bytes: [UInt8], from sender: PublicKey) throws(ContractRefusal) {
+  mutating func publish(_ bytes: [UInt8], from sender: PublicKey) throws {
     let digest = SHA256.hash(bytes)
-    tx.emit(.published(digest))
-    guard tx[L1.stakes[sender]] != nil else { return }
-    var published = tx[L1.publications[sender]] ?? Publications()
+    try tx.emit(.published(digest))
+    guard try tx[L1.stakes[sender]] != nil else { return }
+    var published = try tx[L1.publications[sender]] ?? Publications()
     published.digests = published.digests.filter { $0 != digest } + [digest]
-    tx[L1.data[Pair(sender, digest)]] = bytes
+    try tx.set(L1.data[Pair(sender, digest)], to: bytes)
     if published.digests.count > Publications.limit {
-      tx[L1.data[Pair(sender, published.digests.removeFirst())]] = nil
+      try tx.delete(L1.data[Pair(sender, published.digests.removeFirst())])
     }
-    tx[L1.publications[sender]] = published
+    try tx.set(L1.publications[sender], to: published)
   }
 
   mutating func processPendingBlock(
     _ header: RollupHeader, _ archive: Digest, _ signatures: [Attestation],
     from sender: PublicKey
-  ) throws(ContractRefusal) {
+  ) throws {
     var head = try head()
     guard header.number == head.pending.next, head.pending != head.pending.next else {
-      throw .notNextNumber
+      throw ContractRefusal.notNextNumber
     }
-    guard header.slot >= head.nextSlot else { throw .slotNotAfterTip }
-    guard header.slot < (try slot()) else { throw .slotNotPast }
-    guard header.previous == head.archive else { throw .notOnTip }
+    guard header.slot >= head.nextSlot else { throw ContractRefusal.slotNotAfterTip }
+    guard header.slot < (try slot()) else { throw ContractRefusal.slotNotPast }
+    guard header.previous == head.archive else { throw ContractRefusal.notOnTip }
     let epoch = rules.timetable.epoch(of: header.slot)
-    guard let committee = tx[L1.committees[epoch]] else { throw .noCommittee }
-    guard sender == committee.proposer(of: header.slot) else { throw .notProposer }
-    guard archive == header.archive else { throw .wrongArchive }
+    guard let committee = try tx[L1.committees[epoch]] else { throw ContractRefusal.noCommittee }
+    guard sender == committee.proposer(of: header.slot) else { throw ContractRefusal.notProposer }
+    guard archive == header.archive else { throw ContractRefusal.wrongArchive }
     try check(signatures, on: archive, from: sender, by: committee)
-    let published = tx[L1.publications[sender]]?.digests ?? []
-    guard published.contains(SHA256.hash(header.encoded)) else { throw .headerUnavailable }
-    guard let effects = tx[L1.data[Pair(sender, header.effects)]] else { throw .effectsUnavailable }
+    let published = try tx[L1.publications[sender]]?.digests ?? []
+    guard published.contains(SHA256.hash(header.encoded)) else {
+      throw ContractRefusal.headerUnavailable
+    }
+    guard let effects = try tx[L1.data[Pair(sender, header.effects)]] else {
+      throw ContractRefusal.effectsUnavailable
+    }
     let charged = UInt64(min(header.transactions, rules.transactionLimit))
-    guard header.fees <= rules.transactionFee.times(charged) else { throw .excessiveFees }
+    guard header.fees <= rules.transactionFee.times(charged) else {
+      throw ContractRefusal.excessiveFees
+    }
     let spent = try header.valueAfter.adding(header.fees)
     guard header.valueBefore == head.value, spent == header.valueBefore else {
-      throw .unbalancedBlock
+      throw ContractRefusal.unbalancedBlock
     }
     head.pending = header.number
     head.nextSlot = header.slot.next
@@ -48,15 +54,15 @@ extension ContractDraft {
     head.value = header.valueAfter
     head.quietSince = try self.epoch().next
     if !rules.verifiesStates { head.verified = header.number }
-    tx[L1.head] = head
+    try tx.set(L1.head, to: head)
     var block = PendingBlock(
       header: header, archive: archive, proposer: sender, signers: signatures.map(\.seat),
       effects: [])
-    tx[L1.unproven[header.number]] = block
+    try tx.set(L1.unproven[header.number], to: block)
     block.effects = effects
-    tx[L1.blocks[header.number]] = block
-    tx[L1.lastProposals[sender]] = header.number
-    tx.emit(
+    try tx.set(L1.blocks[header.number], to: block)
+    try tx.set(L1.lastProposals[sender], to: header.number)
+    try tx.emit(
       .pendingBlockProcessed(header.number, slot: header.slot, proposer: sender))
     try reward(rules.pendingReward, to: sender, for: .pending)
   }
@@ -64,12 +70,12 @@ extension ContractDraft {
   private func check(
     _ signatures: [Attestation], on archive: Digest, from proposer: PublicKey,
     by committee: Committee
-  ) throws(ContractRefusal) {
+  ) throws {
     let inOrder = zip(signatures, signatures.dropFirst()).allSatisfy { $0.seat < $1.seat }
     guard inOrder, (signatures.last?.seat ?? 0) < committee.members.count else {
-      throw .malformedSignatures
+      throw ContractRefusal.malformedSignatures
     }
-    guard signatures.count >= committee.threshold else { throw .tooFewSignatures }
+    guard signatures.count >= committee.threshold else { throw ContractRefusal.tooFewSignatures }
     let signed = RollupHeader.signedBytes(
       archive: archive, proposer: proposer, chain: network.chain)
     for attestation in signatures {
@@ -77,39 +83,39 @@ extension ContractDraft {
       let isGood = signed.withUnsafeBytes {
         network.scheme.verifies(attestation.signature, of: $0, by: key)
       }
-      guard isGood else { throw .badSignature }
+      guard isGood else { throw ContractRefusal.badSignature }
     }
   }
 
   mutating func processProvenBlock(
     _ last: BlockNumber, _ archive: Digest, from sender: PublicKey
-  ) throws(ContractRefusal) {
+  ) throws {
     var head = try head()
-    guard last <= head.pending, let block = tx[L1.blocks[last]],
+    guard last <= head.pending, let block = try tx[L1.blocks[last]],
       block.archive == archive
-    else { throw .notPending }
-    guard last > head.proven else { throw .provenAlready }
+    else { throw ContractRefusal.notPending }
+    guard last > head.proven else { throw ContractRefusal.provenAlready }
     let epoch = rules.timetable.epoch(of: block.header.slot)
-    guard epoch < (try self.epoch()) else { throw .epochRunning }
-    let following = tx[L1.blocks[last.next]]
+    guard epoch < (try self.epoch()) else { throw ContractRefusal.epochRunning }
+    let following = try tx[L1.blocks[last.next]]
     if last < head.pending, let following,
       rules.timetable.epoch(of: following.header.slot) == epoch
     {
-      throw .epochIncomplete
+      throw ContractRefusal.epochIncomplete
     }
-    guard try canProve(sender, epoch) else { throw .notCoordinator }
-    guard last <= head.verified else { throw .badProof }
+    guard try canProve(sender, epoch) else { throw ContractRefusal.notCoordinator }
+    guard last <= head.verified else { throw ContractRefusal.badProof }
     var blocks: [PendingBlock] = []
     for number in head.proven.next.rawValue...last.rawValue {
-      guard let block = tx[L1.unproven[BlockNumber(number)]] else {
-        throw .unreadable
+      guard let block = try tx[L1.unproven[BlockNumber(number)]] else {
+        throw ContractRefusal.unreadable
       }
       blocks.append(block)
-      tx[L1.unproven[block.header.number]] = nil
+      try tx.delete(L1.unproven[block.header.number])
     }
     head.proven = last
-    tx[L1.head] = head
-    tx.emit(.provenBlockProcessed(last, coordinator: sender))
+    try tx.set(L1.head, to: head)
+    try tx.emit(.provenBlockProcessed(last, coordinator: sender))
     for block in blocks { try reward(rules.provenReward, to: block.proposer, for: .proven) }
     for block in blocks { try payFees(block.header.fees, to: block.proposer) }
   }
@@ -118,20 +124,20 @@ extension ContractDraft {
   /// ended. If one coordinator fails, the next one can therefore prove its epoch too.
   private mutating func canProve(
     _ sender: PublicKey, _ epoch: Epoch
-  ) throws(ContractRefusal) -> Bool {
+  ) throws -> Bool {
     var candidate = Epoch(try self.epoch().rawValue)
     // After 64 epochs, only the most recent coordinators are considered.
     var left = 64
     while candidate > epoch, left > 0 {
       candidate = candidate.previous
       left -= 1
-      if coordinator(of: candidate) == sender { return true }
+      if try coordinator(of: candidate) == sender { return true }
     }
     return false
   }
 
   /// The proposer of an epoch's last slot.
-  private func coordinator(of epoch: Epoch) -> PublicKey? {
-    tx[L1.committees[epoch]]?.proposer(of: rules.timetable.lastSlot(of: epoch))
+  private func coordinator(of epoch: Epoch) throws -> PublicKey? {
+    try tx[L1.committees[epoch]]?.proposer(of: rules.timetable.lastSlot(of: epoch))
   }
 }

@@ -12,9 +12,9 @@ struct NextSeed: Equatable, Sendable, Codable {
 
 extension ContractDraft {
   /// If no contribution arrived, L1 may have been out of reach, and no validator is slashed.
-  mutating func slashWithheldContributions(in epoch: Epoch) throws(ContractRefusal) {
+  mutating func slashWithheldContributions(in epoch: Epoch) throws {
     let given = try nextSeed().contributors
-    guard !given.isEmpty, let committee = tx[L1.committees[epoch]] else { return }
+    guard !given.isEmpty, let committee = try tx[L1.committees[epoch]] else { return }
     for key in committee.contributors(rules.timetable) where !given.contains(key) {
       try slashStake(0, of: key, for: .noContribution, atLeast: rules.withholdingPenalty)
     }
@@ -23,19 +23,19 @@ extension ContractDraft {
   /// Adds a contribution to the next seed. One that arrives after its epoch is ignored.
   mutating func contribute(
     _ proof: [UInt8], in epoch: Epoch, from sender: PublicKey
-  ) throws(ContractRefusal) {
+  ) throws {
     guard epoch >= (try self.epoch()) else { return }
-    guard let committee = tx[L1.committees[epoch]] else { throw .noCommittee }
+    guard let committee = try tx[L1.committees[epoch]] else { throw ContractRefusal.noCommittee }
     var seed = try nextSeed()
     guard committee.contributors(rules.timetable).contains(sender),
       !seed.contributors.contains(sender)
-    else { throw .notContributor }
+    else { throw ContractRefusal.notContributor }
     guard
       let output = network.scheme.randomness(provedBy: proof, of: committee.seedInput, by: sender),
       let value = Digest(bytes: zip(seed.value.bytes, output.bytes).map { $0 ^ $1 })
-    else { throw .badContribution }
+    else { throw ContractRefusal.badContribution }
     seed.value = value
     seed.contributors.append(sender)
-    tx[L1.seed] = seed
+    try tx.set(L1.seed, to: seed)
   }
 }

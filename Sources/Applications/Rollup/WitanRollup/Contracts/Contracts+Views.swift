@@ -2,16 +2,19 @@ import Witan
 
 /// Read access to the contracts.
 extension Contracts {
+  /// Nil also if the state is damaged, which its reader counts.
+  private func value<Value>(of row: Row<Value>) -> Value? { try? snapshot[row] }
+
   /// The last known block of L1.
   public var clock: L1Block {
-    snapshot[L1.clock] ?? L1Block(height: 0, time: 0)
+    value(of: L1.clock) ?? L1Block(height: 0, time: 0)
   }
 
-  public var head: ChainHead { snapshot[L1.head] ?? ChainHead() }
+  public var head: ChainHead { value(of: L1.head) ?? ChainHead() }
 
-  public var treasury: Treasury { snapshot[L1.treasury] ?? Treasury() }
+  public var treasury: Treasury { value(of: L1.treasury) ?? Treasury() }
 
-  public var validatorCount: Int { Int((snapshot[L1.registry] ?? Registry()).active) }
+  public var validatorCount: Int { Int((value(of: L1.registry) ?? Registry()).active) }
 
   public var currentSlot: SlotNumber { rules.timetable.slot(at: clock.time) }
 
@@ -21,13 +24,13 @@ extension Contracts {
   public var currentSequencer: PublicKey? { proposer(of: currentSlot) }
 
   /// The committee of an epoch, if it was drawn.
-  public func committee(of epoch: Epoch) -> Committee? { snapshot[L1.committees[epoch]] }
+  public func committee(of epoch: Epoch) -> Committee? { value(of: L1.committees[epoch]) }
 
   /// The committee that an epoch would get if it began now.
   public func committeeToBe(of epoch: Epoch) -> Committee? {
     if let committee = committee(of: epoch) { return committee }
     var copy = self
-    _ = try? copy.change(in: clock) { (draft) throws(ContractRefusal) in
+    _ = try? copy.change(in: clock) { draft in
       try draft.drawCommittee(of: epoch)
     }
     return copy.committee(of: epoch)
@@ -40,10 +43,10 @@ extension Contracts {
 
   /// A block of the pending chain, if it exists.
   public func block(_ number: BlockNumber) -> PendingBlock? {
-    number <= head.pending ? snapshot[L1.blocks[number]] : nil
+    number <= head.pending ? value(of: L1.blocks[number]) : nil
   }
 
-  public func account(_ key: PublicKey) -> L1Account { snapshot[L1.accounts[key]] ?? L1Account() }
+  public func account(_ key: PublicKey) -> L1Account { value(of: L1.accounts[key]) ?? L1Account() }
 
-  public func stake(of key: PublicKey) -> StakeRecord? { snapshot[L1.stakes[key]] }
+  public func stake(of key: PublicKey) -> StakeRecord? { value(of: L1.stakes[key]) }
 }

@@ -65,7 +65,7 @@ public struct Contracts: Sendable {
   }
 
   mutating func change(
-    in block: L1Block, _ body: (inout ContractDraft) throws(ContractRefusal) -> Void
+    in block: L1Block, _ body: (inout ContractDraft) throws -> Void
   ) throws(ContractRefusal) -> [ContractEvent] {
     let application = application
     let height = SequenceNumber(block.height.rawValue)
@@ -79,7 +79,7 @@ public struct Contracts: Sendable {
   /// Starts an L1 block.
   @discardableResult
   public mutating func begin(_ block: L1Block) throws(ContractRefusal) -> [ContractEvent] {
-    try change(in: block) { (draft) throws(ContractRefusal) in
+    try change(in: block) { draft in
       try draft.begin(block)
     }
   }
@@ -88,15 +88,15 @@ public struct Contracts: Sendable {
   public mutating func perform(
     _ calls: [ContractCall], from sender: PublicKey
   ) throws(ContractRefusal) -> [ContractEvent] {
-    try change(in: clock) { (draft) throws(ContractRefusal) in
+    try change(in: clock) { draft in
       for call in calls { try draft.perform(call, from: sender) }
     }
   }
 }
 
 extension L1 {
-  public func start(in tx: inout Transaction) throws(ContractRefusal) {
-    guard rules.fault == nil else { throw .malformed }
+  public func start(in tx: inout Transaction) throws {
+    guard rules.fault == nil else { throw ContractRefusal.malformed }
     var head = ChainHead()
     var treasury = Treasury()
     var registry = Registry()
@@ -114,24 +114,26 @@ extension L1 {
     }
     guard Set(genesis.validators.map(\.key)).count == genesis.validators.count,
       Set(genesis.balances.map(\.key)).count == genesis.balances.count
-    else { throw .duplicateKey }
-    tx[L1.clock] = L1Block(height: 0, time: 0)
-    tx[L1.head] = head
-    tx[L1.treasury] = treasury
-    tx[L1.registry] = registry
-    tx[L1.seed] = NextSeed(value: genesis.randomness)
+    else { throw ContractRefusal.duplicateKey }
+    try tx.set(L1.clock, to: L1Block(height: 0, time: 0))
+    try tx.set(L1.head, to: head)
+    try tx.set(L1.treasury, to: treasury)
+    try tx.set(L1.registry, to: registry)
+    try tx.set(L1.seed, to: NextSeed(value: genesis.randomness))
     for (key, amount) in genesis.balances {
-      tx[L1.accounts[key], default: L1Account()].balance = amount
+      try tx.update(L1.accounts[key], default: L1Account()) { $0.balance = amount }
     }
     for (index, (key, stake)) in zip(UInt64(0)..., genesis.validators) {
-      guard stake >= rules.minimumStake else { throw .belowMinimum }
-      guard stake <= rules.maximumStake else { throw .aboveMaximum }
-      tx[L1.stakes[key]] = StakeRecord(
-        amount: stake, state: .active(index: index), lastSeen: 0,
-        id: ReplicaID(UInt32(clamping: index)))
-      tx[L1.seats[index]] = key
+      guard stake >= rules.minimumStake else { throw ContractRefusal.belowMinimum }
+      guard stake <= rules.maximumStake else { throw ContractRefusal.aboveMaximum }
+      try tx.set(
+        L1.stakes[key],
+        to: StakeRecord(
+          amount: stake, state: .active(index: index), lastSeen: 0,
+          id: ReplicaID(UInt32(clamping: index))))
+      try tx.set(L1.seats[index], to: key)
     }
-    try run(in: &tx) { (draft) throws(ContractRefusal) in
+    try run(in: &tx) { draft in
       try draft.begin(L1Block(height: 0, time: 0))
     }
   }
@@ -139,14 +141,14 @@ extension L1 {
 
 extension ContractDraft {
   /// Draws the committee in the first block of an epoch, from the state before it.
-  mutating func begin(_ block: L1Block) throws(ContractRefusal) {
+  mutating func begin(_ block: L1Block) throws {
     try drawCommittee(of: rules.timetable.epoch(at: block.time))
-    tx[L1.clock] = block
+    try tx.set(L1.clock, to: block)
   }
 
   mutating func perform(
     _ call: ContractCall, from sender: PublicKey
-  ) throws(ContractRefusal) {
+  ) throws {
     switch call {
     case .propose(let calls): try propose(calls, from: sender)
     case .approve(let id): try approve(id, from: sender)

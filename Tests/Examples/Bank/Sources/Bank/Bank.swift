@@ -28,6 +28,7 @@ struct Bank: ReplicatedApplication {
     case notAdministrator, invalidAmount, invalidDuration, noSuchEscrow, againstRule
     case insufficient(balance: UInt64)
   }
+  typealias Failure = Denied
 
   /// A payment that has arrived.
   struct Event: Codable, Equatable {
@@ -54,42 +55,47 @@ struct Bank: ReplicatedApplication {
 
   let administrator: PublicKey
 
-  func start(in tx: inout Transaction) { tx[Self.administrator] = administrator }
+  func start(in tx: inout Transaction) throws { try tx.set(Self.administrator, to: administrator) }
 
-  func apply(_ command: Command, in tx: inout Transaction) throws(Denied) -> Reply {
+  func apply(_ command: Command, in tx: inout Transaction) throws -> Reply {
     switch command {
     case .mint(let payee, let amount):
-      guard tx.sender == administrator else { throw .notAdministrator }
+      guard tx.sender == administrator else { throw Denied.notAdministrator }
       // No balance can overflow if the supply doesn't.
-      guard amount > 0, amount <= .max - tx[Self.supply, default: 0] else { throw .invalidAmount }
-      tx[Self.supply, default: 0] += amount
-      pay(amount, to: payee, .mint, in: &tx)
+      let supply = try tx[Self.supply, default: 0]
+      guard amount > 0, amount <= .max - supply else { throw Denied.invalidAmount }
+      try tx.set(Self.supply, to: supply + amount)
+      try pay(amount, to: payee, .mint, in: &tx)
     case .transfer(let payee, let amount):
       try withdraw(amount, in: &tx)
-      pay(amount, to: payee, .transfer, in: &tx)
+      try pay(amount, to: payee, .transfer, in: &tx)
     case .escrow(let payee, let amount, let duration):
-      guard duration >= .seconds(1), duration <= .days(365) else { throw .invalidDuration }
+      guard duration >= .seconds(1), duration <= .days(365) else { throw Denied.invalidDuration }
       try withdraw(amount, in: &tx)
-      let (id, expiry) = (tx[Self.lastID, default: 0] + 1, tx.now + duration)
-      tx[Self.lastID] = id
-      tx[Self.escrows[Pair(tx.sender, id)]] = Escrow(payee: payee, amount: amount, expiry: expiry)
-      tx.wake(at: expiry, with: id)
+      let id = try tx.update(Self.lastID, default: 0) { $0 += 1 }
+      let escrow = Escrow(payee: payee, amount: amount, expiry: tx.now + duration)
+      try tx.set(Self.escrows[Pair(tx.sender, id)], to: escrow)
+      try tx.wake(at: escrow.expiry, with: id)
       return .held(id: id)
     case .release(let id):
-      guard let escrow = close(id, in: &tx), tx.now < escrow.expiry else { throw .noSuchEscrow }
-      pay(escrow.amount, to: escrow.payee, .release, in: &tx)
+      guard let escrow = try close(id, in: &tx), tx.now < escrow.expiry else {
+        throw Denied.noSuchEscrow
+      }
+      try pay(escrow.amount, to: escrow.payee, .release, in: &tx)
     case .permit(let payee, let rule, let example):
-      guard Mandate(rule: rule).permits(example) else { throw .againstRule }
-      tx[Self.mandates[Pair(tx.sender, payee)], default: Mandate()].rule = rule
+      guard Mandate(rule: rule).permits(example) else { throw Denied.againstRule }
+      try tx.update(Self.mandates[Pair(tx.sender, payee)], default: Mandate()) { $0.rule = rule }
     case .charge(let payer, let amount): try charge(amount, to: payer, in: &tx)
-    case .revoke(let payee): tx[Self.mandates[Pair(tx.sender, payee)]]?.rule = nil
+    case .revoke(let payee): try tx.update(Self.mandates[Pair(tx.sender, payee)]) { $0.rule = nil }
     }
     return .done
   }
 
   /// Refunds an escrow, unless it was released. The sender is its payer.
-  func wake(_ id: UInt64, in tx: inout Transaction) {
-    if let escrow = close(id, in: &tx) { pay(escrow.amount, to: tx.sender, .refund, in: &tx) }
+  func wake(_ id: UInt64, in tx: inout Transaction) throws {
+    if let escrow = try close(id, in: &tx) {
+      try pay(escrow.amount, to: tx.sender, .refund, in: &tx)
+    }
   }
 
   func mayRead(_ rows: RowRange, by reader: PublicKey, in state: Snapshot) -> Bool {
@@ -101,23 +107,25 @@ struct Bank: ReplicatedApplication {
     [administrator, event.from, event.to].contains(reader)
   }
 
-  private func withdraw(_ amount: UInt64, in tx: inout Transaction) throws(Denied) {
-    let balance = tx[Self.balances[tx.sender], default: 0]
-    guard amount > 0 else { throw .invalidAmount }
-    guard amount <= balance else { throw .insufficient(balance: balance) }
-    tx[Self.balances[tx.sender]] = balance - amount
+  private func withdraw(_ amount: UInt64, in tx: inout Transaction) throws {
+    let balance = try tx[Self.balances[tx.sender], default: 0]
+    guard amount > 0 else { throw Denied.invalidAmount }
+    guard amount <= balance else { throw Denied.insufficient(balance: balance) }
+    try tx.set(Self.balances[tx.sender], to: balance - amount)
   }
 
   private func pay(_ amount: UInt64, to: PublicKey, _ cause: Event.Cause, in tx: inout Transaction)
+    throws
   {
-    tx[Self.balances[to], default: 0] += amount
-    tx.emit(Event(cause: cause, from: tx.sender, to: to, amount: amount))
+    try tx.update(Self.balances[to], default: 0) { $0 += amount }
+    try tx.emit(Event(cause: cause, from: tx.sender, to: to, amount: amount))
   }
 
-  private func close(_ id: UInt64, in tx: inout Transaction) -> Escrow? {
+  private func close(_ id: UInt64, in tx: inout Transaction) throws -> Escrow? {
     let row = Self.escrows[Pair(tx.sender, id)]
-    defer { tx[row] = nil }
-    return tx[row]
+    let escrow = try tx[row]
+    try tx.delete(row)
+    return escrow
   }
 }
 
@@ -157,20 +165,20 @@ extension Bank: ProofPolicy {
 
   /// Nothing here checks the limit.
   private func charge(_ amount: UInt64, to payer: PublicKey, in tx: inout Transaction)
-    throws(Denied)
+    throws
   {
     let row = Self.mandates[Pair(payer, tx.sender)]
     let today = tx.now.day
-    var mandate = tx[row, default: Mandate()]
+    var mandate = try tx[row, default: Mandate()]
     if mandate.day != today { (mandate.day, mandate.spent) = (today, 0) }
-    guard mandate.permits(amount) else { throw .againstRule }
-    let balance = tx[Self.balances[payer], default: 0]
+    guard mandate.permits(amount) else { throw Denied.againstRule }
+    let balance = try tx[Self.balances[payer], default: 0]
     // The payee may not learn the balance.
-    guard amount <= balance else { throw .invalidAmount }
+    guard amount <= balance else { throw Denied.invalidAmount }
     mandate.spent += amount
-    tx[row] = mandate
-    tx[Self.balances[payer]] = balance - amount
-    tx[Self.balances[tx.sender], default: 0] += amount
-    tx.emit(Event(cause: .charge, from: payer, to: tx.sender, amount: amount))
+    try tx.set(row, to: mandate)
+    try tx.set(Self.balances[payer], to: balance - amount)
+    try tx.update(Self.balances[tx.sender], default: 0) { $0 += amount }
+    try tx.emit(Event(cause: .charge, from: payer, to: tx.sender, amount: amount))
   }
 }

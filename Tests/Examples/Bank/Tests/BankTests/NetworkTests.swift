@@ -38,7 +38,7 @@ import WitanTesting
 
     let node = network.nodes[0]
     for try await emitted in node.events(after: .start) where emitted.event?.to == bob.key {
-      #expect(try await node.read { $0[Bank.balances[bob.key]] } == 5)
+      #expect(try await node.read { try $0[Bank.balances[bob.key]] } == 5)
       break
     }
   }

@@ -25,6 +25,7 @@ struct Registry: ReplicatedApplication {
   enum Denied: String, Codable, Error {
     case invalid, taken, forbidden, unknown, wrongStatus, twice
   }
+  typealias Failure = Denied
 
   enum Event: Codable, Equatable {
     case published(namespace: String, version: String)
@@ -63,36 +64,41 @@ struct Registry: ReplicatedApplication {
   static let settings = Settings(name: "registry", tables: [namespaces, roles, releases, log])
 
   /// A command about a release replies with its new status.
-  func apply(_ command: Command, in tx: inout Transaction) throws(Denied) -> Status? {
+  func apply(_ command: Command, in tx: inout Transaction) throws -> Status? {
     switch command {
     case .claim(let name):
-      guard Self.isName(name) else { throw .invalid }
-      guard tx[Self.namespaces[name]] == nil else { throw .taken }
-      tx[Self.namespaces[name]] = Namespace()
-      tx[Self.roles[Pair(name, tx.sender)]] = .owner
+      guard Self.isName(name) else { throw Denied.invalid }
+      guard try tx[Self.namespaces[name]] == nil else { throw Denied.taken }
+      try tx.set(Self.namespaces[name], to: Namespace())
+      try tx.set(Self.roles[Pair(name, tx.sender)], to: .owner)
     case .grant(let name, let member, let role):
       // Owners can't change their own roles, so one always stays.
-      guard senderRole(in: name, tx) == .owner, member != tx.sender else { throw .forbidden }
-      tx[Self.roles[Pair(name, member)]] = role
-    case .dismiss(let name, let member):
-      guard senderRole(in: name, tx) == .owner, member != tx.sender else { throw .forbidden }
-      guard tx[Self.roles[Pair(name, member)]] != nil else { throw .unknown }
-      tx[Self.roles[Pair(name, member)]] = nil
-    case .setThreshold(let name, let threshold):
-      guard senderRole(in: name, tx) == .owner else { throw .forbidden }
-      guard (1...16).contains(threshold) else { throw .invalid }
-      tx[Self.namespaces[name]]?.threshold = threshold
-    case .setPolicy(let name, let rule):
-      guard senderRole(in: name, tx) == .owner else { throw .forbidden }
-      tx[Self.namespaces[name]]?.rule = rule
-    case .propose(let name, let version, let digest, let embargo):
-      guard senderRole(in: name, tx) != nil else { throw .forbidden }
-      guard Self.isName(version), digest.count == 32, embargo ?? .zero <= .days(90) else {
-        throw .invalid
+      guard try senderRole(in: name, tx) == .owner, member != tx.sender else {
+        throw Denied.forbidden
       }
-      guard tx[Self.releases[Pair(name, version)]] == nil else { throw .taken }
-      tx[Self.releases[Pair(name, version)]] = Release(
+      try tx.set(Self.roles[Pair(name, member)], to: role)
+    case .dismiss(let name, let member):
+      guard try senderRole(in: name, tx) == .owner, member != tx.sender else {
+        throw Denied.forbidden
+      }
+      guard try tx[Self.roles[Pair(name, member)]] != nil else { throw Denied.unknown }
+      try tx.delete(Self.roles[Pair(name, member)])
+    case .setThreshold(let name, let threshold):
+      guard try senderRole(in: name, tx) == .owner else { throw Denied.forbidden }
+      guard (1...16).contains(threshold) else { throw Denied.invalid }
+      try tx.update(Self.namespaces[name]) { $0.threshold = threshold }
+    case .setPolicy(let name, let rule):
+      guard try senderRole(in: name, tx) == .owner else { throw Denied.forbidden }
+      try tx.update(Self.namespaces[name]) { $0.rule = rule }
+    case .propose(let name, let version, let digest, let embargo):
+      guard try senderRole(in: name, tx) != nil else { throw Denied.forbidden }
+      guard Self.isName(version), digest.count == 32, embargo ?? .zero <= .days(90) else {
+        throw Denied.invalid
+      }
+      guard try tx[Self.releases[Pair(name, version)]] == nil else { throw Denied.taken }
+      let release = Release(
         namespace: name, version: version, digest: digest, time: tx.now + (embargo ?? .zero))
+      try tx.set(Self.releases[Pair(name, version)], to: release)
       return .pending
     case .approve(let name, let version): return try approve(Pair(name, version), in: &tx)
     case .revoke(let name, let version): return try revoke(Pair(name, version), in: &tx)
@@ -100,57 +106,57 @@ struct Registry: ReplicatedApplication {
     return nil
   }
 
-  private func approve(_ id: Release.ID, in tx: inout Transaction) throws(Denied) -> Status {
-    guard senderRole(in: id.first, tx) != nil else { throw .forbidden }
-    guard var release = tx[Self.releases[id]] else { throw .unknown }
-    guard release.status == .pending else { throw .wrongStatus }
-    guard !release.approvers.contains(tx.sender) else { throw .twice }
+  private func approve(_ id: Release.ID, in tx: inout Transaction) throws -> Status {
+    guard try senderRole(in: id.first, tx) != nil else { throw Denied.forbidden }
+    guard var release = try tx[Self.releases[id]] else { throw Denied.unknown }
+    guard release.status == .pending else { throw Denied.wrongStatus }
+    guard !release.approvers.contains(tx.sender) else { throw Denied.twice }
     // The approval of a member who was dismissed since no longer counts.
-    release.approvers.removeAll { tx[Self.roles[Pair(id.first, $0)]] == nil }
+    try release.approvers.removeAll { try tx[Self.roles[Pair(id.first, $0)]] == nil }
     release.approvers.append(tx.sender)
-    if isApproved(release, in: tx.state) { release.status = .embargoed }
-    tx[Self.releases[id]] = release
+    if try isApproved(release, in: tx.state) { release.status = .embargoed }
+    try tx.set(Self.releases[id], to: release)
     guard release.status == .embargoed else { return .pending }
     guard release.time <= tx.now else {
-      tx.wake(at: release.time, with: id)
+      try tx.wake(at: release.time, with: id)
       return .embargoed
     }
-    wake(id, in: &tx)
+    try wake(id, in: &tx)
     return .published
   }
 
-  private func revoke(_ id: Release.ID, in tx: inout Transaction) throws(Denied) -> Status {
-    guard senderRole(in: id.first, tx) == .owner else { throw .forbidden }
-    guard let release = tx[Self.releases[id]] else { throw .unknown }
-    guard release.status != .revoked else { throw .wrongStatus }
-    tx[Self.releases[id]]?.status = .revoked
+  private func revoke(_ id: Release.ID, in tx: inout Transaction) throws -> Status {
+    guard try senderRole(in: id.first, tx) == .owner else { throw Denied.forbidden }
+    guard let release = try tx[Self.releases[id]] else { throw Denied.unknown }
+    guard release.status != .revoked else { throw Denied.wrongStatus }
+    try tx.update(Self.releases[id]) { $0.status = .revoked }
     if release.status == .published {
-      tx[Self.log[id]]?.status = .revoked
-      tx.emit(.revoked(namespace: id.first, version: id.second))
+      try tx.update(Self.log[id]) { $0.status = .revoked }
+      try tx.emit(.revoked(namespace: id.first, version: id.second))
     }
     return .revoked
   }
 
   /// Publishes a release, unless it was revoked during its embargo.
-  func wake(_ id: Release.ID, in tx: inout Transaction) {
-    guard var release = tx[Self.releases[id]], release.status == .embargoed else { return }
+  func wake(_ id: Release.ID, in tx: inout Transaction) throws {
+    guard var release = try tx[Self.releases[id]], release.status == .embargoed else { return }
     release.status = .published
     release.time = tx.now
-    tx[Self.releases[id]] = release
-    tx[Self.log[id]] = release
-    tx.emit(.published(namespace: id.first, version: id.second))
+    try tx.set(Self.releases[id], to: release)
+    try tx.set(Self.log[id], to: release)
+    try tx.emit(.published(namespace: id.first, version: id.second))
   }
 
-  func mayRead(_ rows: RowRange, by reader: PublicKey, in state: Snapshot) -> Bool {
+  func mayRead(_ rows: RowRange, by reader: PublicKey, in state: Snapshot) throws -> Bool {
     let namespace = rows.first(in: Self.releases) ?? rows.first(of: \.stage, in: Self.releases)
     guard let name = namespace else { return false }
-    return state[Self.roles[Pair(name, reader)]] != nil
+    return try state[Self.roles[Pair(name, reader)]] != nil
   }
 
   func mayReceive(_ event: Event, by reader: PublicKey, in state: Snapshot) -> Bool { true }
 
-  private func senderRole(in namespace: String, _ tx: Transaction) -> Role? {
-    tx[Self.roles[Pair(namespace, tx.sender)]]
+  private func senderRole(in namespace: String, _ tx: Transaction) throws -> Role? {
+    try tx[Self.roles[Pair(namespace, tx.sender)]]
   }
 
   private static func isName(_ text: String) -> Bool {
@@ -177,14 +183,14 @@ extension Registry: ProofPolicy {
     try Term(condition: rule, over: ["owners", "approvals"])
   }
 
-  private func isApproved(_ release: Release, in state: Snapshot) -> Bool {
+  private func isApproved(_ release: Release, in state: Snapshot) throws -> Bool {
     let approvals = release.approvers.count
-    guard let namespace = state[Self.namespaces[release.namespace]],
+    guard let namespace = try state[Self.namespaces[release.namespace]],
       approvals >= namespace.threshold
     else { return false }
     guard let rule = namespace.rule else { return true }
-    let owners = release.approvers.count {
-      state[Self.roles[Pair(release.namespace, $0)]] == .owner
+    let owners = try release.approvers.count {
+      try state[Self.roles[Pair(release.namespace, $0)]] == .owner
     }
     return (try? Self.term(rule).holds(["owners": owners, "approvals": approvals])) == true
   }

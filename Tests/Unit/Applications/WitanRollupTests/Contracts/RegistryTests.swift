@@ -49,7 +49,7 @@ struct RegistryTests {
       try named.perform([.slash([key])], from: TestRollup.slasher)
       #expect(named.contracts.validatorCount == 7, "the slasher removes it in any case")
       _ = try rollup.contracts.change(in: rollup.contracts.clock) {
-        (draft) throws(ContractRefusal) in
+        draft in
         try draft.slashStake(1_000, of: key, for: .noContribution)
       }
       let account = rollup.contracts.account(key)

@@ -1,157 +1,310 @@
 import Testing
+import WitanPropertyKit
 
 @testable import Witan
 
-/// Has commands, alarms and queries whose work the sender chooses.
-private struct Warehouse: ReplicatedApplication {
-  static let settings = Settings(name: "warehouse")
-  enum Command: Codable {
-    case store(UInt64, bytes: Int)
-    /// Counts all shelves again and again, and then stores the result.
-    case count(times: Int)
-    case countLater(times: Int)
+/// Its commands, alarms and queries are lists of accesses, and return or emit all that they saw.
+private struct Warehouse: BlockPolicy {
+  enum Step: Codable {
+    case read(UInt8), write(UInt8, size: Int), delete(UInt8)
+    case list(from: UInt8, limit: Int), find(size: Int)
+    /// Reads a row this many times.
+    case spend(Int)
+    case later([Step]), catching([Step]), refuse, throwAnother
   }
 
-  static let shelves = Table<UInt64, [UInt8]>("shelves", .public)
-  static let total = Row<Int>("total", .public)
+  struct Failure: Codable, Error {}
 
-  func start(in tx: inout Transaction) {
-    for shelf in UInt64(0)..<10 { tx[Self.shelves[shelf]] = [] }
-  }
+  static let shelves = Table<UInt8, [UInt8]>("shelves", .public).indexed(by: \.count, "size")
+  static let fees = Row<Int>("fees", .public)
+  static let settings = Settings(name: "warehouse", tables: [shelves, fees])
 
-  func apply(_ command: Command, in tx: inout Transaction) -> Int {
-    switch command {
-    case .store(let shelf, let bytes): tx[Self.shelves[shelf]] = Array(repeating: 1, count: bytes)
-    case .count(let times): tx[Self.total] = count(times, in: tx.state)
-    case .countLater(let times): tx.wake(at: tx.now, with: times)
+  var takesFees = false
+
+  func apply(_ steps: [Step], in tx: inout Transaction) throws -> [Int] {
+    var seen: [Int] = []
+    for step in steps {
+      switch step {
+      case .write(let key, let size):
+        try tx.set(Self.shelves[key], to: Array(repeating: 1, count: size))
+      case .delete(let key): try tx.delete(Self.shelves[key])
+      case .later(let steps): try tx.wake(at: tx.now, with: steps)
+      case .catching(let steps): seen += (try? apply(steps, in: &tx)) ?? [-2]
+      default: seen += try answer([step], for: tx.sender, in: tx.state)
+      }
     }
-    return tx[Self.total, default: 0]
+    return seen
   }
 
-  func wake(_ times: Int, in tx: inout Transaction) { tx.emit(count(times, in: tx.state)) }
-
-  func mayReceive(_ count: Int, by reader: PublicKey, in state: Snapshot) -> Bool { true }
-
-  func answer(_ times: Int, for reader: PublicKey, in state: Snapshot) -> Int {
-    count(times, in: state)
-  }
-
-  private func count(_ times: Int, in state: Snapshot) -> Int {
-    var total = 0
-    for _ in 0..<times {
-      let found = state[Self.shelves.all].count { _ in true }
-      guard found > 0 else { break }
-      total += found
+  func answer(_ steps: [Step], for reader: PublicKey, in state: Snapshot) throws -> [Int] {
+    try steps.flatMap { step -> [Int] in
+      switch step {
+      case .read(let key): return try [state[Self.shelves[key]]?.count ?? -1]
+      case .list(let key, let limit):
+        return try state[Self.shelves[from: key], limit: limit].map(\.value.count)
+      case .find(let size):
+        return try state[Self.shelves[where: \.count, is: size]].map { Int($0.key) }
+      case .spend(let cost):
+        for _ in 0..<cost { _ = try state[Self.fees] }
+        return [cost]
+      case .catching(let steps): return (try? answer(steps, for: reader, in: state)) ?? [-2]
+      case .refuse: throw Failure()
+      case .throwAnother: throw CancellationError()
+      case .write, .delete, .later: return []
+      }
     }
-    return total
+  }
+
+  func wake(_ steps: [Step], in tx: inout Transaction) throws { try tx.emit(apply(steps, in: &tx)) }
+
+  func mayReceive(_ seen: [Int], by reader: PublicKey, in state: Snapshot) throws -> Bool {
+    try answer(seen.map(Step.spend), for: reader, in: state) == seen
+  }
+
+  func begin(_ block: BlockInput, in tx: inout Transaction) {}
+  func deadline(in state: Snapshot) -> Timestamp? { nil }
+
+  func charge(_ request: Request, in tx: inout Transaction) throws {
+    if takesFees { try tx.update(Self.fees, default: 0) { $0 += 1 } }
   }
 }
 
-struct BudgetTests {
-  private static let budget = 16 << 10
-  private var warehouse: Deployment
-  private var parameters = Parameters()
+private struct Runner {
+  var deployment: Deployment
+  var parameters = Parameters()
 
-  init() throws {
-    warehouse = try Deployment(Warehouse())
-    parameters.requestBudget = UInt32(Self.budget)
-    parameters.blockBudget = 2 * parameters.requestBudget
+  init(_ warehouse: Warehouse = Warehouse(), budget: UInt32 = 100) throws {
+    deployment = try Deployment(warehouse)
+    parameters.requestBudget = budget
+    parameters.blockBudget = 200
   }
 
+  var events: [[Int]] { deployment.output.events(of: Warehouse.self) }
+
   @discardableResult
-  private mutating func run(operations: [[[UInt8]]]) throws -> [[CallResult]] {
+  mutating func run(operations: [[[UInt8]]]) throws -> [[CallResult]] {
     let header = BlockHeader(
       height: 1, previous: .zero, proposer: 0, timestamp: Timestamp(0), epoch: 0, payload: .zero)
     let requests = operations.map {
       Request(client: PublicKey(), number: 1, expiry: 1, operations: $0, signature: Signature())
     }
-    return try warehouse.execute(BlockInput(header, requests: requests, under: parameters)).replies
+    return try deployment.execute(BlockInput(header, requests: requests, under: parameters)).replies
       .map(CallResult.all)
   }
 
   /// Executes a block with one request for each command.
   @discardableResult
-  private mutating func run(_ commands: Warehouse.Command...) throws -> [CallResult] {
+  mutating func run(_ commands: [Warehouse.Step]...) throws -> [CallResult] {
     try run(operations: commands.map { [try CBOR.encode($0)] }).map { $0[0] }
   }
 
-  private func cost(in result: CallResult?) -> Int? {
-    if case .aborted(.overBudget(let cost, Self.budget)) = result { cost } else { nil }
+  /// Executes empty blocks until no alarm needs one, and returns the events of each.
+  mutating func runAlarms() throws -> [[Int]] {
+    var all: [[Int]] = []
+    repeat {
+      try run()
+      all.append(events.flatMap(\.self))
+    } while deployment.deadline != nil && all.count < 9
+    return all
   }
 
-  @Test mutating func `an endless command is stopped and rolled back, and tells its cost`() throws {
-    #expect(try run(.count(times: 5)) == [CallResult(50)])
-    let root = warehouse.root
-    for command in [Warehouse.Command.count(times: .max), .store(1, bytes: Self.budget)] {
-      let results = try run(command)
-      #expect((Self.budget...Self.budget + 256).contains(cost(in: results[0]) ?? 0))
+  func answer(_ steps: [Warehouse.Step]) throws -> CallResult {
+    let question = try Reading.query(bytes: CBOR.encode(steps)).question
+    return try CallResult(
+      decoding: deployment.answer(question, for: PublicKey(), under: parameters) ?? [])
+  }
+
+  /// The rows and the entries of their index.
+  func tables() throws -> [[UInt8]] {
+    var cursor = deployment.state.entries(below: [Access.private.rawValue])
+    var all: [[UInt8]] = []
+    while let (key, value) = try cursor.next() { all += [key, value] }
+    return all
+  }
+}
+
+extension Draw {
+  fileprivate mutating func steps(depth: Int = 0) -> [Warehouse.Step] {
+    (0..<integer(in: 1...6)).map { _ in
+      let key = integer(in: UInt8(0)...5)
+      let size = pick([0, 9, 3_000]) ?? 0
+      return switch integer(in: 0...(depth < 2 ? 8 : 6)) {
+      case 0: .read(key)
+      case 1, 2: .write(key, size: size)
+      case 3: .delete(key)
+      case 4: .list(from: key, limit: integer(in: -1...6))
+      case 5: .find(size: size)
+      case 6: chance(0.2) ? .refuse : .later([])
+      default: .catching(steps(depth: depth + 1))
+      }
     }
-    #expect(warehouse.root == root)
+  }
+}
+
+struct BudgetTests {
+  private let overBudget = CallResult.aborted(.overBudget)
+
+  @Test func `with any budget, a call ends as with an unlimited one, or is rolled back`() {
+    property { draw in
+      var start = try Runner(budget: .max)
+      try start.run(draw.steps(), draw.steps())
+      try start.run()
+      let steps = draw.steps()
+      var armed = start
+      try armed.run([.later(steps)])
+
+      var command = start
+      var alarm = armed
+      let result = try command.run(steps)
+      try alarm.run()
+      for budget in 0...UInt32(alarm.deployment.output.alarmCost) {
+        var limited = start
+        limited.parameters.requestBudget = budget
+        try expect([start.answer(steps), overBudget].contains(limited.answer(steps)))
+
+        let fits = budget >= command.deployment.output.costs[0]
+        try expect(limited.run(steps) == (fits ? result : [overBudget]))
+        try expect(limited.deployment.root == (fits ? command : start).deployment.root)
+
+        limited.deployment = armed.deployment
+        try limited.run()
+        if limited.deployment.alarmProblem != nil {
+          try expect(limited.tables() == start.tables() && limited.events.isEmpty)
+          limited.parameters.requestBudget = .max
+          try limited.run()
+        }
+        try expect(limited.tables() == alarm.tables() && limited.events == alarm.events)
+      }
+    }
   }
 
-  @Test mutating func `calls that share a request don't fail for each other's cost`() throws {
+  @Test func `after an abort, each access throws again`() throws {
+    var state = StateMap()
+    let abort = Aborted.unwritable(table: "shelves")
+    var errors: [Aborted?] = []
+    #expect(throws: abort) {
+      try Warehouse().transact(on: &state) { tx in
+        try? tx.set(Warehouse.shelves[0], to: Array(repeating: 0, count: 70_000))
+        for step in [Warehouse.Step.read(0), .delete(0), .list(from: 0, limit: 0), .later([])] {
+          do { _ = try Warehouse().apply([step], in: &tx) } catch {
+            errors.append(error as? Aborted)
+          }
+        }
+      }
+    }
+    #expect(errors == Array(repeating: abort, count: 4))
+  }
+
+  @Test func `an error of another type than Failure is named as that mistake`() throws {
+    var runner = try Runner()
+    #expect(try runner.run([.throwAnother]) == [.aborted(.undeclaredError)])
+    #expect(try runner.answer([.throwAnother]) == .aborted(.undeclaredError))
+  }
+
+  @Test func `a row has a flat price, present or absent, plus its whole KiB`() throws {
+    var runner = try Runner()
+    try runner.run([.write(1, size: 1), .write(2, size: 1_000), .write(3, size: 3_000)])
+    try runner.run([.read(0)], [.read(1)], [.read(2)], [.read(3)])
+    #expect(runner.deployment.output.costs == [1, 1, 1, 3])
+    try runner.run([.write(1, size: 1)], [.write(1, size: 2)], [.delete(1)], [.delete(1)])
+    #expect(runner.deployment.output.costs == [4, 4, 4, 4])
+  }
+
+  @Test func `an event whose permission exceeds the budget doesn't hold up later ones`() throws {
+    var runner = try Runner()
+    try Warehouse().transact(on: &runner.deployment.state) { tx in
+      for cost in [60, 60, 101, 1] { try tx.emit([cost]) }
+    }
+    var cursor = EventCursor.start
+    for expected in [[60], [60], nil, [1]] {
+      let question = Reading.events(after: cursor).question
+      let answer = runner.deployment.answer(question, for: PublicKey(), under: runner.parameters)
+      let batch: EventBatch<[Int]> = try CallResult(decoding: answer ?? []).get(or: Never.self)
+      #expect(batch.events.map(\.event) == [expected])
+      cursor = batch.cursor
+    }
+  }
+
+  @Test func `calls that share a request don't fail for each other's cost`() throws {
+    var runner = try Runner()
     var queue = CallQueue()
-    let times = [8, 8, .max, 8, 8, 1]
-    for (tag, times) in times.enumerated() {
-      queue.add([try CBOR.encode(Warehouse.Command.count(times: times))], tag: UInt64(tag))
+    let costs = [80, 80, .max, 50, 50, 1]
+    for (tag, cost) in costs.enumerated() {
+      queue.add([try CBOR.encode([Warehouse.Step.spend(cost)])], tag: UInt64(tag))
     }
     var results: [CallResult] = []
-    var requests = 0
     while let request = queue.nextRequest(byteLimit: 1 << 16, at: .seconds(1)) {
-      let reply = try run(operations: [request])[0].flatMap(\.encoded)
-      #expect(warehouse.output.costs[0] < 2 * Self.budget + 1_024)
+      let reply = try runner.run(operations: [request])[0].flatMap(\.encoded)
+      #expect(runner.deployment.output.costs[0] <= 102)
       results += queue.finish(reply: reply, at: 0).flatMap(\.results)
-      requests += 1
     }
-    #expect(results.map { cost(in: $0) != nil } == times.map { $0 == .max })
-    #expect(results.last == CallResult(10) && (2..<times.count).contains(requests))
+    #expect(results == costs.map { $0 == .max ? overBudget : CallResult([$0]) })
   }
 
-  @Test mutating func `expensive requests leave room for cheap ones, and defer each other`() throws
-  {
-    let endless = Warehouse.Command.count(times: .max)
-    let results = try run(endless, endless, endless, .count(times: 8), .count(times: 1))
-    #expect(cost(in: results[0]) != nil)
-    #expect(results[2...] == [.aborted(.deferred), .aborted(.deferred), CallResult(10)])
-    #expect(warehouse.output.costs.reduce(0, +) < Int(parameters.blockBudget) + 1_024)
-
-    var queue = CallQueue()
-    queue.add([[1]], tag: 1)
-    let first = queue.nextRequest(byteLimit: 1 << 16, at: .seconds(1))
-    #expect(queue.finish(reply: CallResult.aborted(.deferred).encoded, at: 0).isEmpty)
-    #expect(queue.nextRequest(byteLimit: 1 << 16, at: .seconds(2)) == first)
+  @Test func `a request gets its whole budget, or waits and pays no fee`() throws {
+    var runner = try Runner(Warehouse(takesFees: true))
+    let results = try runner.run([.spend(.max)], [.spend(90)], [.spend(98)], [.spend(1)])
+    #expect(results == [overBudget, CallResult([90]), CallResult([98])])
+    #expect(try runner.deployment.snapshot[Warehouse.fees] == 3)
   }
 
-  @Test mutating func `alarms beyond the budget wait for the next block`() throws {
-    let commands = try [8, 8, .max, 1].map {
-      try CBOR.encode(Warehouse.Command.countLater(times: $0))
-    }
-    try run(operations: [commands])
-    var events: [[Int]] = []
-    while warehouse.deadline != nil, events.count < 9 {
-      try run(operations: [])
-      events.append(warehouse.output.events(of: Warehouse.self))
-    }
-    #expect(events == [[80, 80], [], [10]])
+  @Test func `a failed alarm holds up no other, and runs once when the budget is enough`() throws {
+    var runner = try Runner()
+    try runner.run([80, 80, 150, 500, 160, 1].map { .later([.spend($0)]) })
+    #expect(try runner.runAlarms() == [[80], [80], [], [], [], [1]])
+    #expect(runner.deployment.alarmProblem == "alarm 2 and 2 more have failed")
+
+    try runner.run([.later([.spend(190)])])
+    #expect(runner.deployment.output.alarmCost == 0)
+    runner.parameters.requestBudget = 200
+    #expect(try runner.runAlarms() == [[150, 190], [], [160]])
+    runner.deployment = Deployment(Warehouse(), state: runner.deployment.state)
+    #expect(runner.deployment.alarmProblem == "alarm 3 has failed")
+
+    runner.parameters.requestBudget = 600
+    #expect(try runner.runAlarms() == [[500]] && runner.deployment.alarmProblem == nil)
   }
 
-  @Test func `a query has the budget of a request`() throws {
-    func answer(_ times: Int) throws -> CallResult {
-      let question = try Reading.query(bytes: CBOR.encode(times)).question
-      return try CallResult(
-        decoding: warehouse.answer(question, for: PublicKey(), under: parameters) ?? [])
-    }
-    #expect(try answer(8) == CallResult(80))
-    #expect(try cost(in: answer(.max)) != nil)
+  @Test(arguments: [false, true])
+  func `alarms take storage until they have succeeded`(isQuotaLate: Bool) throws {
+    var runner = try Runner()
+    // The mark of the index takes one of four places.
+    if !isQuotaLate { runner.deployment.limitStorage(to: 1_024) }
+    try runner.run([.later([.refuse]), .later([])])
+    try runner.run([.later([])])
+    runner.deployment.limitStorage(to: 1_024)
+    let results = try runner.run([.later([])], [.later([])], [.later([])])
+    #expect(results.map { $0 == .aborted(.overQuota) } == [false, false, true])
   }
 
-  @Test mutating func `a few bytes can't copy a large row into a session`() throws {
-    parameters = Parameters()
-    try run(.store(1, bytes: 100), .store(2, bytes: 60_000))
-    let results = try run(
-      operations: [UInt64(1), 2].map { [Request.separateCalls + Warehouse.shelves[$0].key] })
+  @Test func `a few bytes can't copy a large row into a session`() throws {
+    var runner = try Runner()
+    try runner.run([.write(1, size: 100), .write(2, size: 60_000)])
+    let results = try runner.run(
+      operations: [UInt8(1), 2].map { [Request.separateCalls + Warehouse.shelves[$0].key] })
     #expect(results[0] == [CallResult([UInt8](repeating: 1, count: 100))])
     #expect(results[1] == [.aborted(.tooLarge)])
+  }
+
+  @Test func `senders take turns at the head of blocks, whatever order the queue has`() throws {
+    var mempool = Mempool()
+    var digests: [Digest] = []
+    for (number, machine) in zip(UInt64(1)..., [UInt64(1), 1, 1, 1, 2, 2, 2, 3]) {
+      let request = Request(
+        client: SimulatedAuthority(seed: number).signer(0).publicKey, number: number, expiry: 9,
+        operations: [[1]], signature: Signature())
+      _ = try mempool.add(request, from: .machine(machine), at: 0)
+      mempool.admit(request.digest, at: 0)
+      digests.append(request.digest)
+    }
+    // Each block has the budget for one request.
+    var served: [UInt64] = []
+    while case let block = mempool.recordProposed(mempool.orderForBlock(digests)), !block.isEmpty {
+      served.append(block[0].number)
+      mempool.remove(block[0].digest)
+      digests = mempool.recordPassedOver(block.dropFirst().map(\.digest), at: 0).map(\.digest)
+    }
+    #expect(served == [1, 2, 5, 8, 3, 6, 4, 7])
   }
 
   @Test(arguments: [10, 3_000])
@@ -159,8 +312,8 @@ struct BudgetTests {
     var cluster = try ManualCluster {
       $0.checkpointInterval = 64
       $0.window = 128
-      $0.requestBudget = 4_096
-      $0.blockBudget = 8_192
+      $0.requestBudget = 8
+      $0.blockBudget = 32
     }
     try cluster.execute(1...20) { .put(key: [UInt8($0)], value: Array(repeating: 1, count: size)) }
     let stable = Set(cluster.correct.map { cluster[$0].position.low })

@@ -19,17 +19,17 @@ private struct Notes: ReplicatedApplication {
   static let open = Table<UInt64, [UInt8]>("open", .public)
   static let secrets = Table<UInt64, String>("secrets")
 
-  func apply(_ command: Command, in tx: inout Transaction) throws(Failure) -> [UInt8] {
+  func apply(_ command: Command, in tx: inout Transaction) throws -> [UInt8] {
     let filler = [UInt8](repeating: UInt8(command.id % 256), count: command.size)
-    tx[Self.secrets[command.id]] = "hidden"
-    if command.size > 0 { tx[Self.open[command.id]] = filler }
-    tx.emit(command.id)
-    tx.wake(at: Timestamp(command.due), with: command.id)
+    try tx.set(Self.secrets[command.id], to: "hidden")
+    if command.size > 0 { try tx.set(Self.open[command.id], to: filler) }
+    try tx.emit(command.id)
+    try tx.wake(at: Timestamp(command.due), with: command.id)
     if command.fails { throw Failure(id: command.id) }
     return filler
   }
 
-  func wake(_ id: UInt64, in tx: inout Transaction) { tx.emit(id) }
+  func wake(_ id: UInt64, in tx: inout Transaction) throws { try tx.emit(id) }
   func mayRead(_ rows: RowRange, by reader: PublicKey, in state: Snapshot) -> Bool { true }
   func mayReceive(_ id: UInt64, by reader: PublicKey, in state: Snapshot) -> Bool { true }
 
@@ -136,19 +136,20 @@ struct DeploymentTests {
 
   @Test func `alarms fire once, by their time, and a bounded number in a block`() throws {
     var notes = try Deployment(Notes())
-    try notes.run([.init(id: 0, due: 10)] + (1...1_100).map { .init(id: $0) })
+    try notes.run([.init(id: 0, due: 10)] + (1...3_000).map { .init(id: $0) })
+    try notes.run((3_001...5_100).map { .init(id: $0) })
     #expect(notes.wake(at: 8) == [] && notes.deadline == 9)
-    #expect(notes.wake(at: 10) == Array(1...1_024) && notes.deadline == 9)
-    #expect(notes.wake(at: 10) == Array(1_025...1_100) + [0] && notes.deadline == nil)
-    #expect(try notes.events(after: .start) == Array(0...1_100) + Array(1...1_100) + [0])
+    #expect(notes.wake(at: 10) == Array(1...5_000) && notes.deadline == 9)
+    #expect(notes.wake(at: 10) == Array(5_001...5_100) + [0] && notes.deadline == nil)
+    #expect(try notes.events(after: .start) == Array(0...5_100) + Array(1...5_100) + [0])
   }
 
   @Test func `a cursor before or after the kept events is refused`() throws {
     struct Forgetful: ReplicatedApplication {
       static let settings = Settings(name: "notes", keptEvents: 3)
       func mayReceive(_ id: UInt64, by reader: PublicKey, in state: Snapshot) -> Bool { true }
-      func apply(_ command: Notes.Command, in tx: inout Transaction) -> Done {
-        tx.emit(command.id)
+      func apply(_ command: Notes.Command, in tx: inout Transaction) throws -> Done {
+        try tx.emit(command.id)
         return Done()
       }
     }
@@ -211,7 +212,10 @@ struct DeploymentTests {
     var store = try Deployment(KeyValueStore())
     let (row, value) = (KeyValueStore.values[[1]], [UInt8](repeating: 7, count: size))
     let secret = Row<Int>("secret")
-    try KeyValueStore().transact(on: &store.state) { ($0[row], $0[secret]) = (value, 1) }
+    try KeyValueStore().transact(on: &store.state) { tx in
+      try tx.set(row, to: value)
+      try tx.set(secret, to: 1)
+    }
     func read(_ operations: [[UInt8]]) throws -> [CallResult] {
       try CallResult.all(
         in: store.answer(Reading.question(for: operations), for: PublicKey()) ?? [])
@@ -231,7 +235,7 @@ struct DeploymentTests {
       func mayReceive(_ event: Event, by reader: PublicKey, in state: Snapshot) -> Bool { true }
     }
     var (deep, event) = (try Deployment(Deep()), Deep.Event.leaf)
-    while (try? Deep().transact(on: &deep.state) { $0.emit(event) }) != nil {
+    while (try? Deep().transact(on: &deep.state) { try $0.emit(event) }) != nil {
       event = .node(event)
     }
     let answer = deep.answer(Reading.events(after: .start).question, for: PublicKey()) ?? []

@@ -23,8 +23,8 @@ private struct FirstStock: ReplicatedApplication {
   static let parts = Table<UInt8, Part>("parts")
   static let settings = Settings(name: "stock", tables: [parts])
 
-  func apply(_ command: Command, in tx: inout Transaction) throws(Failure) -> Done {
-    tx[Self.parts[command.id]] = command.part
+  func apply(_ command: Command, in tx: inout Transaction) throws -> Done {
+    try tx.set(Self.parts[command.id], to: command.part)
     if command.fails { throw Failure() }
     return Done()
   }
@@ -34,13 +34,15 @@ private struct FirstStock: ReplicatedApplication {
 
 /// Adds two indexes, and writes through the former declaration, which knows neither.
 private struct Stock: ReplicatedApplication {
+  typealias Failure = FirstStock.Failure
+
   static let parts = FirstStock.parts.indexed(by: \.shelf, "shelf").indexed(by: \.weight, "weight")
   static let settings = Settings(name: "stock", revision: 2, tables: [parts])
   let former = FirstStock()
 
   func migrate(in tx: inout Transaction) {}
 
-  func apply(_ command: FirstStock.Command, in tx: inout Transaction) throws(FirstStock.Failure)
+  func apply(_ command: FirstStock.Command, in tx: inout Transaction) throws
     -> Done
   {
     try former.apply(command, in: &tx[as: FirstStock.self])
@@ -54,15 +56,18 @@ private struct Stock: ReplicatedApplication {
 
 /// Changes the type and the values of the rows, and drops an index.
 private struct LastStock: ReplicatedApplication {
+  typealias Failure = Stock.Failure
   static let grams = Table<UInt8, Int8>("parts").indexed(by: \.self, "weight")
   static let settings = Settings(name: "stock", revision: 3, tables: [grams])
   let former = Stock()
 
-  func migrate(in tx: inout Transaction) {
-    for (id, part) in tx[Stock.parts.all] { tx[Self.grams[id]] = 10 * part.weight }
+  func migrate(in tx: inout Transaction) throws {
+    for (id, part) in try tx[Stock.parts.all] { try tx.set(Self.grams[id], to: 10 * part.weight) }
   }
 
   func apply(_ command: Done, in tx: inout Transaction) -> Done { Done() }
+
+  func mayRead(_ rows: RowRange, by reader: PublicKey, in state: Snapshot) -> Bool { false }
 }
 
 extension Deployment {
@@ -193,6 +198,8 @@ struct IndexTests {
 
       func migrate(in tx: inout Transaction) {}
       func apply(_ command: Done, in tx: inout Transaction) -> Done { Done() }
+
+      func mayRead(_ rows: RowRange, by reader: PublicKey, in state: Snapshot) -> Bool { false }
     }
     #expect(throws: Deployment.InvalidRevision.self) { try Deployment(Changed()) }
   }

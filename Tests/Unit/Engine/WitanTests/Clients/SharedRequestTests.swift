@@ -28,12 +28,12 @@ struct SharedRequestTests {
 
   @Test func `calls run once and in order, although requests are lost or end early`() {
     property(cases: 60) { draw in
-      // Three of the longer values fill a reply, and a small budget defers calls.
+      // Three of the longer values fill a reply, and a small budget ends a request early.
       let size = draw.pick([1, 200, 20_000]) ?? 1
       let gathers = draw.chance(0.5)
       var client = try busyClient(size: size) { parameters in
         if gathers { parameters.batchDelay = .milliseconds(20) }
-        if size == 200 { (parameters.requestBudget, parameters.blockBudget) = (1_200, 2_400) }
+        if size == 200 { (parameters.requestBudget, parameters.blockBudget) = (6, 12) }
       }
       let last = draw.integer(in: UInt64(5)...30)
       for tag in 4...last {

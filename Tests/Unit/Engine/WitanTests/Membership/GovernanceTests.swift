@@ -150,7 +150,7 @@ private struct GovernanceTests {
         ]
     }
     _ = try put(5, 600)
-    parameters.storageQuota = 1_000
+    parameters.storageQuota = 1_280
     store.limitStorage(to: parameters.storageQuota)
     #expect(try [put(6, 600), put(6, 300), put(5, nil), put(7, 600)] == [false, true, true, true])
   }

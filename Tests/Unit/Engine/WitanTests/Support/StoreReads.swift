@@ -23,7 +23,7 @@ struct ProvedRow {
 
   init() throws {
     var state = StateMap()
-    try KeyValueStore().transact(on: &state) { $0[KeyValueStore.values[[5]]] = [7] }
+    try KeyValueStore().transact(on: &state) { try $0.set(KeyValueStore.values[[5]], to: [7]) }
     root = try state.root
     proof = try state.proving { try Deployment.certifiedAnswer(to: storeQuestion(5), in: $0) }.proof
       .encoded

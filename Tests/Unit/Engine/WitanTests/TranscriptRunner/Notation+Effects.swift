@@ -140,7 +140,8 @@ extension Notation {
     case .enteredEpoch(let epoch, let members):
       return ("enters", "e\(epoch) of \(self.members(members))")
     case .split(let split): return ("reports", "\(split)")
-    case .outdated, .migrating, .failedMigration, .brokenInvariant: return ("reports", "\(report)")
+    case .outdated, .migrating, .failedMigration, .failedAlarm, .brokenInvariant:
+      return ("reports", "\(report)")
     case .impossibleMembers(let sequence, let fault):
       return ("refuses", "the members named after n\(sequence): \(fault)")
     case .evidence(let evidence): return ("convicts", conviction(evidence))

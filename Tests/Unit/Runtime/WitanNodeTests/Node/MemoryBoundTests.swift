@@ -17,11 +17,11 @@ struct MemoryBoundTests {
       .memoryBound(members: members, parameters: parameters)
   }
 
-  @Test func `a node of four needs at most 512 MiB by default, and the guide lists each part`()
+  @Test func `a node of four needs at most 700 MiB by default, and the guide lists each part`()
     throws
   {
     let bound = try bound()
-    #expect(bound.bytes <= 512 << 20)
+    #expect(bound.bytes <= 700 << 20)
     let guide = try String(contentsOf: Self.guide, encoding: .utf8)
     for (name, bytes) in bound.parts {
       #expect(guide.contains("| \(name) | \(((bytes - 1) >> 20) + 1) |"))

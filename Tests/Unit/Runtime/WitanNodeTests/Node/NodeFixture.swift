@@ -14,9 +14,9 @@ struct Guestbook: ReplicatedApplication {
   static let settings = Settings(name: "guestbook")
   static let text = Row<[UInt8]>("text", .public)
 
-  func apply(_ line: [UInt8], in tx: inout Transaction) -> [UInt8] {
-    let text = Array((tx[Self.text, default: []] + line).suffix(1_000))
-    tx[Self.text] = text
+  func apply(_ line: [UInt8], in tx: inout Transaction) throws -> [UInt8] {
+    let text = try Array((tx[Self.text, default: []] + line).suffix(1_000))
+    try tx.set(Self.text, to: text)
     return text
   }
 }

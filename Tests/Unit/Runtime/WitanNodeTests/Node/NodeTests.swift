@@ -117,7 +117,7 @@ struct NodeTests {
       try await client.submit([1])
       let (reply, receipt) = try await client.submitWithReceipt([2])
       var texts: [[UInt8]?] = []
-      for node in nodes { texts.append(try await node.read { $0[Guestbook.text] }) }
+      for node in nodes { texts.append(try await node.read { try $0[Guestbook.text] }) }
       #expect(texts.count { $0 == [1, 2] } >= 3 && reply == [1, 2])
       var light = LightClient(genesis: network.genesis, timeOfDay: 0)
       #expect(throws: Never.self) { try light.verify(Receipt(decoding: receipt.encoded)) }

@@ -13,10 +13,10 @@ private struct FirstShop: ReplicatedApplication {
   enum Event: Codable, Equatable { case priced(UInt8) }
   static let settings = Settings(name: "shop")
 
-  func apply(_ command: Command, in tx: inout Transaction) -> Reply {
+  func apply(_ command: Command, in tx: inout Transaction) throws -> Reply {
     if case .price(let item, let euros) = command {
-      tx[prices[item]] = euros
-      tx.emit(.priced(item))
+      try tx.set(prices[item], to: euros)
+      try tx.emit(.priced(item))
     }
     return .done
   }
@@ -30,27 +30,60 @@ private struct Shop<Former: ReplicatedApplication>: ReplicatedApplication {
   enum Reply: Codable, Equatable { case done, replaced }
   enum Event: Codable { case priced(UInt8), discounted }
   struct Free: Codable, Error {}
+  typealias Failure = Free
   static var settings: Settings { Settings(name: "shop", revision: 2) }
 
   let former: Former
   var duringMigration: @Sendable () -> Void = {}
 
-  func migrate(in tx: inout Transaction) {
+  func migrate(in tx: inout Transaction) throws {
     duringMigration()
-    for (item, euros) in tx[prices.all] { tx[prices[item]] = 100 * euros }
+    for (item, euros) in try tx[prices.all] { try tx.set(prices[item], to: 100 * euros) }
   }
 
-  func apply(_ command: Command, in tx: inout Transaction) throws(Free) -> Reply {
+  func apply(_ command: Command, in tx: inout Transaction) throws -> Reply {
     guard case .price(let item, let euros) = command else {
-      tx.emit(.discounted)
+      try tx.emit(.discounted)
       return .done
     }
     guard euros > 0 else { throw Free() }
-    tx.emit(.priced(item))
-    return exchange(&tx[prices[item]], with: 100 * euros) == nil ? .done : .replaced
+    try tx.emit(.priced(item))
+    let former = try tx[prices[item]]
+    try tx.set(prices[item], to: 100 * euros)
+    return former == nil ? .done : .replaced
+  }
+
+  func mayRead(_ rows: RowRange, by reader: PublicKey, in state: Snapshot) -> Bool {
+    false
   }
 
   func mayReceive(_ event: Event, by reader: PublicKey, in state: Snapshot) -> Bool { true }
+}
+
+/// Its first revision admits all requests, and can't handle its alarms. The second admits none.
+private struct Closing<Former: ReplicatedApplication>: AdmissionPolicy {
+  static var isClosed: Bool { Former.self != NoApplication.self }
+  static var settings: Settings { Settings(name: "shop", revision: isClosed ? 2 : 1) }
+  let former: Former
+
+  func migrate(in tx: inout Transaction) throws { try tx.set(prices[0], to: 1) }
+
+  func apply(_ setsAlarm: Bool, in tx: inout Transaction) throws -> Int {
+    if setsAlarm { try tx.wake(at: tx.now, with: 7) }
+    return Self.settings.revision
+  }
+
+  func wake(_ price: Int, in tx: inout Transaction) throws {
+    guard Self.isClosed else { throw CancellationError() }
+    try tx.set(prices[1], to: price)
+  }
+
+  /// It would admit requests if it saw the state before its migration.
+  func admits(_ request: Request, in state: Snapshot) throws -> Bool { try state[prices[0]] == nil }
+  func isPaid(_ request: Request, in state: Snapshot) -> Bool { true }
+  func validate(_ block: Block, in state: Snapshot) -> Verdict { .valid }
+  func makeQueue() -> any RequestQueue { ClientTurns() }
+  func mayRead(_ rows: RowRange, by reader: PublicKey, in state: Snapshot) -> Bool { false }
 }
 
 @Suite(.patience(seconds: 100)) final class RollingUpgradeTests {
@@ -80,6 +113,27 @@ private struct Shop<Former: ReplicatedApplication>: ReplicatedApplication {
   {
     try ApplicationClient(
       genesis: network.genesis, peers: network.addresses, key: #require(key), timeout: .minutes(5))
+  }
+
+  @Test func `a revision admits the requests that it runs, and gets the failed alarms`()
+    async throws
+  {
+    typealias First = Closing<NoApplication>
+    try await install(Closing(former: First(former: NoApplication())), on: 0, 1, 2, 3)
+    let administrator = try client(First.self, key: network.administrator)
+    try await administrator.submit(true)
+    try await withThrowingDiscardingTaskGroup { group in
+      for _ in 0..<6 {
+        let client = try client(First.self)
+        group.addTask {
+          await #expect(throws: ClientFailure.declined(reason: "")) {
+            while try await client.submit(false).reply == 1 {}
+          }
+        }
+      }
+      _ = try await administrator.approve(.upgrade(toRevision: 2))
+    }
+    #expect(try await administrator.read(prices[1]) == 7)
   }
 
   @Test func `strangers can't split a roll-out, and old clients are served through the migration`()

@@ -10,9 +10,8 @@ struct Poll: ReplicatedApplication {
   static let votes = Row<[UInt8: Int]>("votes")
   var isCorrect = false
 
-  func apply(_ candidate: UInt8, in tx: inout Transaction) -> UInt8? {
-    tx[Self.votes, default: [:]][candidate, default: 0] += 1
-    let votes = tx[Self.votes, default: [:]]
+  func apply(_ candidate: UInt8, in tx: inout Transaction) throws -> UInt8? {
+    let votes = try tx.update(Self.votes, default: [:]) { $0[candidate, default: 0] += 1 }
     let candidates = isCorrect ? votes.sorted { $0.key < $1.key } : Array(votes)
     return candidates.max { $0.value < $1.value }?.key
   }
@@ -24,10 +23,10 @@ struct Lease: ReplicatedApplication {
   static let ends = Table<UInt8, Timestamp>("ends")
   var isCorrect = false
 
-  func apply(_ lock: UInt8, in tx: inout Transaction) -> Bool {
+  func apply(_ lock: UInt8, in tx: inout Transaction) throws -> Bool {
     let now = isCorrect ? tx.now : Timestamp(rawValue: UInt64(Date().timeIntervalSince1970 * 1e6))
-    guard now >= tx[Self.ends[lock], default: now] else { return false }
-    tx[Self.ends[lock]] = now + .hours(1)
+    guard try now >= tx[Self.ends[lock], default: now] else { return false }
+    try tx.set(Self.ends[lock], to: now + .hours(1))
     return true
   }
 }
@@ -41,10 +40,10 @@ struct Gauge: ReplicatedApplication {
   var isCorrect = false
   let cache = Cache()
 
-  func apply(_ reading: UInt8, in tx: inout Transaction) -> UInt8 {
+  func apply(_ reading: UInt8, in tx: inout Transaction) throws -> UInt8 {
     guard isCorrect else { return cache.maximum.max(reading, ordering: .relaxed).newValue }
-    tx[Self.maximum] = max(reading, tx[Self.maximum, default: 0])
-    return tx[Self.maximum, default: 0]
+    try tx.set(Self.maximum, to: max(reading, tx[Self.maximum, default: 0]))
+    return try tx[Self.maximum, default: 0]
   }
 }
 
@@ -55,9 +54,10 @@ struct Tickets: ReplicatedApplication {
   static let last = Row<UInt64>("last")
   var isCorrect = false
 
-  func apply(_ command: Done, in tx: inout Transaction) -> UInt64 {
-    tx[Self.last, default: 0] += 1
-    return isCorrect ? tx[Self.last, default: 0] : Self.printer.add(1, ordering: .relaxed).newValue
+  func apply(_ command: Done, in tx: inout Transaction) throws -> UInt64 {
+    try tx.update(Self.last, default: 0) { $0 += 1 }
+    return try isCorrect
+      ? tx[Self.last, default: 0] : Self.printer.add(1, ordering: .relaxed).newValue
   }
 }
 
@@ -67,9 +67,9 @@ struct Fund: ReplicatedApplication {
   static let total = Row<UInt64>("total")
   var isCorrect = false
 
-  func apply(_ amount: UInt64, in tx: inout Transaction) -> Done {
-    if isCorrect, amount > .max - tx[Self.total, default: 0] { return Done() }
-    tx[Self.total, default: 0] += amount
+  func apply(_ amount: UInt64, in tx: inout Transaction) throws -> Done {
+    if isCorrect, try amount > .max - tx[Self.total, default: 0] { return Done() }
+    try tx.update(Self.total, default: 0) { $0 += amount }
     return Done()
   }
 
