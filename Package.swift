@@ -85,7 +85,7 @@ folder("Sources/Applications/Store") {
 }
 
 folder("Sources/Applications/Ledger") {
-  module("WitanLedger", uses: "WitanProofs")
+  module("WitanLedger", uses: "WitanProofs").onPublicAPI
   module("WitanLedgerEvents", uses: "WitanLedger", "WitanEvents").onPublicAPI
   module("WitanLedgerNode", uses: "WitanLedgerEvents", "WitanNodeProofs", "WitanService")
     .onPublicAPI
@@ -94,8 +94,8 @@ folder("Sources/Applications/Ledger") {
 }
 
 folder("Sources/Applications/Rollup") {
-  module("WitanRollup", uses: "WitanLedger", "WitanGossip")
-  module("WitanRollupEvents", uses: "WitanRollup", "WitanEvents")
+  module("WitanRollup", uses: "WitanLedger", "WitanGossip").onPublicAPI
+  module("WitanRollupEvents", uses: "WitanRollup", "WitanEvents").onPublicAPI
   module("WitanRollupNode", uses: "WitanRollupEvents", "WitanService")
     .onPublicAPI
   module(
@@ -165,12 +165,17 @@ let examplesAndUnitTests = [
   let registry = program("ExampleRegistry", uses: "WitanProgram")
   registry.path = "Tests/Examples/Registry/Sources/Registry"
   package.targets.append(registry)
+  folder("Tests/Examples/Stock/Sources") {
+    system("CSQLite", pkgConfig: "sqlite3", brew: "sqlite")
+    program("Stock", uses: "WitanNode", "CSQLite")
+  }
   package.targets += ["CommandTests", "ProcessTests", "StudyTests"].map {
     test("Integration/\($0)", uses: "Harness", "WitanLedgerTesting")
   }
   package.products += [
     .executable(name: "witan-bench", targets: ["Benchmarks"]),
     .executable(name: "registry", targets: ["ExampleRegistry"]),
+    .executable(name: "stock", targets: ["Stock"]),
   ]
 }
 

@@ -14,7 +14,7 @@ top = Path(__file__).resolve().parents[3]
 # These build or install something, and have checks of their own in .ci/run and .ci/nightly.
 ELSEWHERE = r"^((\w+=\w+ )*\.ci/|Fuzz/run|.*swift test|.*witan new|pip install|witan_ray\.py).*"
 # .ci/checks/nodes/runbook.py causes the incidents for its page, and .ci/checks/external builds the examples' programs first.
-OWN_CHECK = ["Applications", "Runbook", "Tutorial"]
+OWN_CHECK = ["Applications", "Embedding", "Runbook", "Tutorial"]
 
 OF_EXAMPLE = {"^swift build.*": "", "^(.*)# refused": r"if \1; then false; fi", r"^\w+ cluster .*": r"\g<0> & sleep 3"}
 
@@ -22,6 +22,7 @@ OF_EXAMPLE = {"^swift build.*": "", "^(.*)# refused": r"if \1; then false; fi", 
 PAGES = {
     "Applications": ("", OF_EXAMPLE),
     "Claims": ("", {"^(.*)# exits with 1": r"if \1; then false; fi"}),
+    "Embedding": ("", OF_EXAMPLE),
     "Ledger": ("", {"witan node backup": r"sleep 2; \g<0>", "witan cluster --data bad": r"stop; \g<0>"}),
     "Fuzzing": (f"ln -s '{top}/Tests' .; mkdir parts", {
         "10m": "2s --shrink 10", r"(witan campaign --count) 100000(.*) #.*": r"for INDEX in {1..64}; do \1 64\2; done"}),

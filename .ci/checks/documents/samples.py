@@ -20,7 +20,7 @@ GIVEN = {
     "request": "Request", "header": "BlockHeader", "headers": "[BlockHeader]", "certificate": "CommitCertificate", "manifest": "Manifest",
     "receipt": "Receipt", "verifier": "Verifier", "archives": "[[Journal.Record]]", "now": "Timestamp", "instant": "Micros", "value": "[UInt8]",
     "low": "Term", "high": "Term", "draw": "Draw", "quorum": "(Int) -> Int", "messages": "[Int]",
-    "scenario": "Scenario", "cluster": "Cluster", "run": "Run", "log": "EventLog", "events": "[WitanEvents.Event]",
+    "scenario": "Scenario", "log": "EventLog", "events": "[WitanEvents.Event]",
     "node@Gateway": "WitanNode.Node<Shop>", "run@EventWriter": "RollupRun", "key@StateMap": "[UInt8]", "key@Ledger": "PublicKey",
     "from@Dice": "UInt64", "to@Dice": "UInt64", "message@Dice": "UInt64",
     "admin@Sandbox": "TestClient", "ada@Sandbox": "TestClient", "admin@Attacks": "TestClient", "ada@Attacks": "TestClient",

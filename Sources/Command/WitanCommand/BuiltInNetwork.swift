@@ -7,6 +7,7 @@ import WitanText
 
 /// A new network of the store, the ledger or the rollup.
 struct BuiltInNetwork: NetworkOptions {
+  static let hasAdversaries = true
   private enum Application: String, CaseIterable { case store, ledger, rollup }
 
   private var application: Application?

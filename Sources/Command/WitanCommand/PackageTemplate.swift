@@ -176,7 +176,19 @@ struct PackageTemplate {
           before[items.all].allSatisfy { name, item in
             after[items[name]] == item || item.until ?? .distantFuture <= after.now
           }
-        })
+        }
+      ) { draw, state in
+        // Random values rarely meet. So most steps use the items that exist, and few small numbers.
+        // With nil, the attack chooses the step, and also tries hostile values.
+        guard draw.chance(0.7), let client = draw.pick(state.clients) else { return nil }
+        guard let (name, item) = draw.pick(state[items.all]) else {
+          return Step(by: owner, .add(item: "a"))
+        }
+        guard let holder = item.holder else {
+          return Step(by: client, .reserve(item: name, days: draw.integer(in: 1...3)))
+        }
+        return Step(by: holder, .release(item: name), after: .days(draw.integer(in: 0...2)))
+      }
     }
     """#
   }

@@ -57,15 +57,14 @@ public final class ApplicationClient<App: ReplicatedApplication>: Sendable {
   ) throws {
     // Changes of the network and questions to nodes work with any application.
     if App.self != NoApplication.self { try genesis.require(application: App.settings.name) }
-    let engine = { @Sendable (signer: Signer) in
-      ClientEngine(
-        of: App.settings, genesis: genesis, from: checkpoint, signer: signer,
-        timeOfDay: SystemClock.timeOfDay,
-        scheme: .remembered(SharedLink.verified), settings: settings)
-    }
-    let session = engine(key.signer).session
-    let link = try ClientLink(from: session.light, among: session.members, at: peers, log: log)
-    try self.init(key: key, over: SharedLink(link, genesis, makeEngine: engine), timeout: timeout)
+    let shared = try SharedLink(
+      of: App.settings, genesis: genesis, from: checkpoint, peers: peers, settings: settings,
+      log: log)
+    try self.init(key: key, over: shared, timeout: timeout)
+  }
+
+  package convenience init(key: Ed25519.SecretKey, on link: SharedLink) throws {
+    try self.init(key: ClientKey(key), over: link, timeout: .seconds(60))
   }
 
   /// A client with another key, and the connections, thread and settings of an existing one.
@@ -120,9 +119,7 @@ public final class ApplicationClient<App: ReplicatedApplication>: Sendable {
     }
     switch result {
     case .failure where call.isRead && Task.isCancelled: throw CancellationError()
-    case .failure(ClientFailure.declined(let reason))
-    where !reason.isEmpty && !reason.hasPrefix(Ruling.provisional):
-      throw Aborted.unproved(reason: reason)
+    case .failure(let failure as ClientFailure): throw failure.forCaller
     default: return try result.get()
     }
   }

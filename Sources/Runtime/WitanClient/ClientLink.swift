@@ -1,6 +1,17 @@
 import Witan
 import WitanText
 
+/// The way on which a node's own clients reach the replicas, if they can't dial them.
+package struct FrameCarrier: Sendable {
+  let node: ReplicaID
+  let send: @Sendable ([UInt8], _ receiver: ReplicaID) -> Void
+
+  package init(of node: ReplicaID, send: @escaping @Sendable ([UInt8], ReplicaID) -> Void) {
+    self.node = node
+    self.send = send
+  }
+}
+
 /// The connections to the replicas that one or several clients use.
 final class ClientLink: @unchecked Sendable {
   // Unchecked: used only on the loop's thread once that runs.
@@ -14,6 +25,8 @@ final class ClientLink: @unchecked Sendable {
   private var light: LightClient
   private let connections: Connections
   private let replicas: MemberConnections
+  /// Carries all frames in place of those connections.
+  private let carrier: FrameCarrier?
   /// For each replica without a connection, the latest frame in each lane of each client, and the
   /// latest question.
   private var unsent: [ReplicaID: [PublicKey?: [UInt64: [UInt8]]]] = [:]
@@ -33,11 +46,12 @@ final class ClientLink: @unchecked Sendable {
 
   init(
     from light: LightClient, among members: Membership, at peers: [ReplicaID: Address],
-    log: @escaping LogFunction
+    carrier: FrameCarrier? = nil, log: @escaping LogFunction
   ) throws(Diagnostic) {
     self.members = members
     self.light = light
     self.log = log
+    self.carrier = carrier
     loop = try EventLoop()
     connections = Connections(on: loop)
     replicas = MemberConnections(
@@ -48,6 +62,11 @@ final class ClientLink: @unchecked Sendable {
 
   /// Keeps the connections open until the loop stops.
   func run() {
+    if let carrier {
+      // All members that the clients know may have left, but their own node knows the later ones.
+      send(lineageQuery, to: carrier.node, for: PublicKey())
+      return loop.run()
+    }
     loop.turnEnded = { [unowned self] in connections.flush() }
     replicas.lineage = (
       { [unowned self] in lineageQuery }, { [unowned self] in receive(lineage: $0) }
@@ -84,18 +103,19 @@ final class ClientLink: @unchecked Sendable {
   func share(_ verified: LightClient) -> LightClient {
     light.catchUp(with: verified)
     members = light.verifier.members(of: light.epoch) ?? members
-    replicas.admit(members.members)
+    if carrier == nil { replicas.admit(members.members) }
     return light
   }
 
   func send(_ frame: [UInt8], to replica: ReplicaID, for client: PublicKey?, lane: UInt64 = 0) {
     if client != nil { credit[replica] = min(4_096, credit[replica, default: 0] + 4) }
+    if let carrier { return carrier.send(frame, replica) }
     if !replicas.send(frame, to: replica, .client) {
       unsent[replica, default: [:]][client, default: [:]][lane] = frame
     }
   }
 
-  private func receive(_ frame: [UInt8], from replica: ReplicaID) {
+  func receive(_ frame: [UInt8], from replica: ReplicaID) {
     guard !NodeQuestion.isQuestion(frame) else { return receive(answer: frame, of: replica) }
     // Invalid frames are ignored: other replicas answer, too. A frame in another member's name
     // would make a session give up on that member.

@@ -2,7 +2,7 @@ import Synchronization
 import Witan
 
 /// The state of all clients with the same connections, which end with the last of them.
-final class SharedLink: Sendable {
+package final class SharedLink: Sendable {
   /// One signature covers the replies of a block to all clients of this process.
   static let verified = VerificationCache()
 
@@ -10,17 +10,42 @@ final class SharedLink: Sendable {
   let genesis: Genesis
   let makeEngine: @Sendable (Signer) -> ClientEngine
   let keys = Mutex<Set<PublicKey>>([])
+  /// The bytes from each replica that a carrier has delivered, and that wait for the link's thread.
+  private let waitingBytes = Mutex<[ReplicaID: Int]>([:])
   private let isStarted = Atomic(false)
 
-  init(
-    _ link: ClientLink, _ genesis: Genesis, makeEngine: @escaping @Sendable (Signer) -> ClientEngine
-  ) {
-    self.link = link
+  package init(
+    of application: ApplicationSettings, genesis: Genesis, from checkpoint: TrustedCheckpoint?,
+    peers: [ReplicaID: Address], carrier: FrameCarrier? = nil,
+    settings: ClientSettings = ClientSettings(), log: @escaping LogFunction
+  ) throws {
     self.genesis = genesis
-    self.makeEngine = makeEngine
+    makeEngine = { signer in
+      ClientEngine(
+        of: application, genesis: genesis, from: checkpoint, signer: signer,
+        timeOfDay: SystemClock.timeOfDay, scheme: .remembered(Self.verified), settings: settings)
+    }
+    let session = makeEngine(Signer(publicKey: PublicKey()) { _ in Signature() }).session
+    link = try ClientLink(
+      from: session.light, among: session.members, at: peers, carrier: carrier, log: log)
   }
 
   deinit { link.loop.stop() }
+
+  /// Takes a frame from a ``FrameCarrier``, unless too many of that replica wait.
+  package func receive(_ frame: [UInt8], from replica: ReplicaID) {
+    let size = frame.count + InboxRoom.overhead
+    let hasRoom = waitingBytes.withLock { bytes in
+      guard bytes[replica, default: 0] + size <= 4 * Bounds.queryBytes else { return false }
+      bytes[replica, default: 0] += size
+      return true
+    }
+    guard hasRoom else { return }
+    submit { [weak self] in
+      self?.waitingBytes.withLock { $0[replica]? -= size }
+      self?.link.receive(frame, from: replica)
+    }
+  }
 
   /// Runs work on the link's thread, which starts with the first call.
   func submit(_ work: @escaping @Sendable () -> Void) {

@@ -3,7 +3,7 @@ import Witan
 /// An event of a simulation or a node, as a row of a table: 48 bytes without references, so that
 /// millions can be copied, filtered and stored.
 ///
-/// The meaning of `value`, `detail` and `extra` depends on the kind: see ``EventKind/layout``. For
+/// The meaning of `value`, `detail` and `extra` depends on the kind: see `layout`. For
 /// the events of a cluster, use the typed ``content`` instead. Longer data, such as the members of
 /// a committee, is split over several events.
 @frozen

@@ -96,11 +96,11 @@ public enum EventKind: UInt8, Sendable, CaseIterable {
 
 extension EventKind {
   /// The names of an event's fields. A field without a name isn't used by the kind.
-  public struct Layout: Hashable, Sendable {
-    public let name: String
-    public let value: String?
-    public let detail: String?
-    public let extra: String?
+  package struct Layout: Hashable, Sendable {
+    package let name: String
+    package let value: String?
+    package let detail: String?
+    package let extra: String?
 
     init(_ name: String, value: String? = nil, detail: String? = nil, extra: String? = nil) {
       self.name = name
@@ -112,7 +112,7 @@ extension EventKind {
 
   public var name: String { layout.name }
 
-  public var layout: Layout {
+  package var layout: Layout {
     let number = Int(rawValue)
     return number < Self.firstOfReplicas
       ? Self.layouts[number] : Self.layoutsOfReplicas[number - Self.firstOfReplicas]

@@ -6,22 +6,22 @@ import Witan
 /// ```
 ///   record ──▶ waiting ──▶ release(before:) ──▶ sorted ──▶ sink
 /// ```
-public struct EventSorter: Sendable {
+package struct EventSorter: Sendable {
   /// Events that an earlier one may still precede.
   @usableFromInline var waiting: [Event] = []
   /// The indices of waiting events, and a second buffer for sorting them.
   private var order = [UInt32]()
   private var spare = [UInt32]()
   /// The time of the last released event. No earlier event may be recorded.
-  public private(set) var latest: Micros = 0
+  package private(set) var latest: Micros = 0
 
-  public init() {}
+  package init() {}
 
   @inlinable
-  public mutating func record(_ event: Event) { waiting.append(event) }
+  package mutating func record(_ event: Event) { waiting.append(event) }
 
   /// Passes all events before a time to `sink`, in order and in batches.
-  public mutating func release(before time: Micros, into sink: (ArraySlice<Event>) -> Void) {
+  package mutating func release(before time: Micros, into sink: (ArraySlice<Event>) -> Void) {
     order.removeAll(keepingCapacity: true)
     var first = time
     var last = Micros(0)

@@ -45,12 +45,12 @@ extension Human {
 }
 
 extension JSON {
-  package static func millis(_ span: Micros) -> JSON { .number(span.inMillis) }
+  public static func millis(_ span: Micros) -> JSON { .number(span.inMillis) }
 }
 
 extension Micros {
   /// The time as a date after 1970: `1970-01-01T00:02:24Z`.
-  package var date: String {
+  public var date: String {
     String(unsafeUninitializedCapacity: 32) {
       witan_format_date(rawValue / 1_000_000, $0.baseAddress)
     }

@@ -7,7 +7,7 @@ import WitanText
 /// settings.
 package protocol Simulator: Sendable {
   associatedtype Options: Sendable
-  /// Settings by the title of their preset.
+  /// Settings by the title of their preset. The dashboard opens with the first one.
   typealias Presets = KeyValuePairs<String, KeyValuePairs<String, String>>
 
   /// The words that call it, after `witan`. The last one is its name.
@@ -16,6 +16,9 @@ package protocol Simulator: Sendable {
   var presets: Presets { get }
   var initial: Options { get }
   var parameters: [Parameter<Options>] { get }
+  /// The settings that the dashboard shows first, and those that it leaves out.
+  var mainSettings: [String] { get }
+  var hiddenSettings: [String] { get }
   /// Whether an experiment may name slashing models.
   var hasSlashingModels: Bool { get }
   /// Makes the dashboard's report from the command's JSON. Nil if the command records events
@@ -31,6 +34,8 @@ package protocol Simulator: Sendable {
 }
 
 extension Simulator {
+  package var mainSettings: [String] { [] }
+  package var hiddenSettings: [String] { [] }
   package var hasSlashingModels: Bool { false }
   package var reportOfResult: (@Sendable (JSON) -> JSON?)? { nil }
   package var name: String { command.last ?? "" }

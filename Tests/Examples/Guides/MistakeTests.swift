@@ -184,9 +184,9 @@ private struct MistakeTests {
   @Test(.cases(10)) func `an attack fails if a command never succeeds`() async throws {
     let report = try await examineAttack(
       Bank(administrator: admin.key), clients: [ada, bob],
-      .mayNeverSucceed("release", "permit", "charge"))
+      .mayBeRare("release", "permit", "charge"))
     #expect(
-      "\(report)".contains("wasn't tested: mint, transfer, escrow.")
+      "\(report)".contains("hardly tested: mint, transfer, escrow")
         && "\(report)".contains(/mint +0 succeeded/))
   }
 

@@ -4,7 +4,8 @@ import Testing
 struct PageTests {
   @Test(arguments: [
     "README.md", "Sources/Documentation/Start/Tutorial.md",
-    "Sources/Documentation/Build/Upgrades.md",
+    "Sources/Documentation/Build/Upgrades.md", "Sources/Documentation/Build/Embedding.md",
+    "Sources/Documentation/Test/MockNetwork.md",
   ])
   func `the code of a page is compiled`(page: String) throws {
     func words(_ text: String) -> String {
@@ -14,7 +15,7 @@ struct PageTests {
     let files =
       try FileManager.default.contentsOfDirectory(atPath: folder.path) + [
         "../Bank/Package.swift", "../Bank/Sources/Bank/Program.swift",
-      ]
+      ] + ["Log", "Mirror", "Server"].map { "../Stock/Sources/Stock/\($0).swift" }
     let code = try files.map {
       words(try String(contentsOf: folder.appending(path: $0), encoding: .utf8))
     }

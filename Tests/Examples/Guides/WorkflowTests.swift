@@ -93,13 +93,14 @@ private struct WorkflowTests {
     #endif
   }
 
-  @Test(.cases(4)) func `an attack goes on for a rare event, names it, and repeats with its seed`()
+  @Test(.cases(4))
+  func `an attack goes on for a rare event, fails for it, and repeats with its seed`()
     async throws
   {
-    let lines = try await examineAttack(Safe()).distribution
-    #expect(
-      lines.first?.hasPrefix("alone, 40 lists") == true
-        && lines.last == "rare, and so hardly tested: event opened")
-    #expect(try await examineAttack(Safe()).distribution == lines)
+    let report = try await examineAttack(Safe())
+    #expect(report.distribution.first?.hasPrefix("alone, 40 lists") == true)
+    #expect(report.failures.first?.failure.message.contains("tested: event opened.") == true)
+    #expect(try await examineAttack(Safe()).distribution == report.distribution)
+    try await attack(Safe(), .mayBeRare("event opened"))
   }
 }

@@ -84,7 +84,12 @@ private struct Claims: ReplicatedApplication {
       try await Task.sleep(for: .milliseconds(20))
     }
     let lines = Self.transcript.map { ("client --cluster net \($0.line)", $0.code, $0.text) }
-    for (line, code, text) in lines + [("latest --cluster net", 0, #"[{"namespace":"a","#)] {
+    let others: [(String, Int32, String)] = [
+      ("latest --cluster net", 0, #"[{"namespace":"a","#),
+      ("node run --adversary silent", 2, "--adversary"),
+      ("cluster --adversary silent", 2, "--adversary"),
+    ]
+    for (line, code, text) in lines + others {
       let script = "cd '\(folder.path(""))' && { '\(Self.program)' \(line); } >output 2>&1"
       let process = try ChildProcess(["-c", script], executable: "/bin/bash", log: "/dev/null")
       while process.exitCode == nil { try await Task.sleep(for: .milliseconds(5)) }

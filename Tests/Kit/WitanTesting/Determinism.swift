@@ -3,30 +3,30 @@ import WitanEvents
 import WitanSimulation
 
 /// Checks that a run is deterministic, by comparing the event logs of two runs with the same seed.
-public struct Determinism: Sendable {
+package struct Determinism: Sendable {
   /// The first difference between two event logs.
-  public struct Divergence: Equatable, Sendable, CustomStringConvertible {
+  package struct Divergence: Equatable, Sendable, CustomStringConvertible {
     /// The number of equal events before it.
-    public let index: UInt64
+    package let index: UInt64
     /// The next event of the first run; nil if there is none.
-    public let first: Event?
+    package let first: Event?
     /// The next event of the second run; nil if there is none.
-    public let second: Event?
+    package let second: Event?
 
-    public var description: String {
+    package var description: String {
       func text(_ event: Event?) -> String { event.map { "\($0)" } ?? "nothing" }
       return "after \(index) equal events: \(text(first)), then \(text(second))"
     }
   }
 
   /// The first difference; nil when there is none.
-  public private(set) var divergence: Divergence?
+  package private(set) var divergence: Divergence?
   /// The number of events compared.
-  public private(set) var events: UInt64 = 0
+  package private(set) var events: UInt64 = 0
 
   /// Runs a configuration twice, until a time or until no events are left. `prepare` is called for
   /// both runs before they start.
-  public init(
+  package init(
     of configuration: Cluster.Configuration, blocks: UInt64, load: Run.Load = Run.Load(),
     until limit: Duration, prepare: (inout Run) -> Void = { _ in }
   ) throws {

@@ -32,18 +32,24 @@ extension Draw {
         kind: .invariant, node: -1, sequence: 0, detail: "\(error)", time: trial.span)
       let events = run.endRecord(
         of: scenario, violations: trial.violations.isEmpty ? [own] : trial.violations)
-      if let file = try? save(events) { record("timeline: swift run witan dashboard \(file)") }
+      if let file = try? events.save() { record("timeline: swift run witan dashboard \(file)") }
       throw error
     }
   }
+}
 
-  /// `witan` can't run the user's application, and tests shouldn't need SQLite. So the events go to a text file.
-  private func save(_ events: [WitanEvents.Event]) throws -> String {
+extension [WitanEvents.Event] {
+  /// `witan` can't run the user's application, and tests shouldn't need SQLite. So the events go to a text file, by default one
+  /// among the failures of properties.
+  @discardableResult
+  func save(to path: String? = nil) throws -> String {
     let lines = EventLines(.csv)
     let folder = ".build/property-failures"
-    let text = (lines.header ?? "") + lines.text(of: events)
-    let file = "\(folder)/\(SHA256.hash(text.utf8Bytes).short).csv"
-    try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
+    let text = (lines.header ?? "") + lines.text(of: self)
+    let file = path ?? "\(folder)/\(SHA256.hash(text.utf8Bytes).short).csv"
+    if path == nil {
+      try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
+    }
     try text.write(toFile: file, atomically: true, encoding: .utf8)
     return file
   }

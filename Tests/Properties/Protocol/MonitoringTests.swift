@@ -14,7 +14,7 @@ struct MonitoringTests {
   private struct Watched {
     var run: Run
     var monitor = Monitor()
-    var blocks: [Run.DecidedBlock] = []
+    var blocks: [DecidedBlock] = []
     private var recorder: ClusterRecorder
 
     init(_ scenario: Scenario) throws {
@@ -25,7 +25,7 @@ struct MonitoringTests {
     }
 
     mutating func complete(_ scenario: Scenario) -> Run.Outcome {
-      var blocks: [Run.DecidedBlock] = []
+      var blocks: [DecidedBlock] = []
       var (recorder, monitor) = (recorder, monitor)
       let outcome = run.complete(
         scenario, onDecision: { blocks.append($0) },

@@ -36,7 +36,7 @@ import WitanProofs
       scenario.blocks = 3
       scenario.entries = 0
       var run = try Run(scenario, isChecked: false, keepsLog: false)
-      var blocks: [Run.DecidedBlock] = []
+      var blocks: [DecidedBlock] = []
       run.run(until: scenario.limit, onDecision: { blocks.append($0) })
       // Later epochs may have other members.
       try assume(run.cluster.replicas.allSatisfy { $0.epoch == 0 })

@@ -7,13 +7,13 @@ import WitanSimulation
 /// Requests to the ledger: transfers, claims, settlements, evidence, and certified reads.
 extension Run {
   /// The ledger of the most advanced correct machine; nil for another application.
-  public var bestLedger: Ledger? {
+  package var bestLedger: Ledger? {
     latestLedger(among: cluster.machines.indices.filter { !cluster.faulty.contains($0) })
   }
 
   /// The ledger after the agreed order, its height, its first state, and its transitions; nil for
   /// another application.
-  public var ledgerHistory:
+  package var ledgerHistory:
     (ledger: Ledger, height: SequenceNumber, first: Ledger, transitions: [StateTransition])?
   {
     guard let ledger = Ledger(oracle.state.reference), let first = Ledger(cluster.application)
@@ -28,7 +28,7 @@ extension Run {
   }
 
   /// The proved votes for blocks with false claims.
-  public var falseVotes: [FalseVote] {
+  package var falseVotes: [FalseVote] {
     oracle.accountability.falseVotes.compactMap { try? FalseVote(decoding: $0.encoded) }
   }
 
@@ -175,5 +175,5 @@ extension Run {
 
 extension Cluster {
   /// The ledgers by machine; empty for another application.
-  public var ledgers: [Ledger] { applications.compactMap { Ledger($0) } }
+  package var ledgers: [Ledger] { applications.compactMap { Ledger($0) } }
 }

@@ -67,6 +67,8 @@ package struct RollupReport {
   private var progress: [Fact] {
     let tips = result.tips
     let available = metrics.available
+    let range = available.least == available.most ? "" : "\(available.least) to "
+    let online = "\(range)\(available.most) \(available.most == 1 ? "was" : "were")"
     let isEmpty = metrics.slots == 0
     let perBlock =
       metrics.proposed == 0 ? 0 : Double(metrics.attestations) / Double(metrics.proposed)
@@ -74,7 +76,7 @@ package struct RollupReport {
       Fact("seed", .unsigned(scenario.seed)),
       Fact(
         "validators", .count(scenario.validators), "validators",
-        "\(Human.count(scenario.validators)), \(available.least) to \(available.most) of them online"
+        "\(Human.count(scenario.validators)), of which \(online) online"
       ),
       Fact(
         "slots", .count(metrics.slots), "slots",
@@ -98,13 +100,13 @@ package struct RollupReport {
             + "\(Human.count(Int(result.pendingTransactions))) pending, "
             + "\(Human.count(Int(result.provenTransactions))) proven"))
     }
-    let runs = result.failedRuns.map { "\($0.length) (\($0.count)×)" }.joined(separator: ", ")
+    let gap = result.failedRuns.map(\.length).max()
     facts += [
       Fact("missedSlots", .count(metrics.missedSlots)),
       Fact(
         "failedRuns",
         .object(result.failedRuns.map { .init(key: "\($0.length)", value: .count($0.count)) }),
-        "slots in a row without a block", runs.isEmpty ? "none" : runs),
+        "longest gap", gap.map { "\($0.counted("slot")) without a block" } ?? "none"),
       Fact(
         "attestationsPerBlock", .number(perBlock), "attestations",
         "\(Human.decimal(perBlock, places: 1)) per block"),

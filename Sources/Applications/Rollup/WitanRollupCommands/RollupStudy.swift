@@ -22,6 +22,9 @@ private struct RollupSimulator: Simulator {
   let command = ["rollup"]
   let title = "Rollup"
   let presets: Presets = [
+    "Every offence": [
+      "epochs": "20", "equivocating": "8", "withheld-effects": "8", "partition": "480s..660s:0.4",
+    ],
     "Public network": [:],
     "Many lazy validators": ["honest": "0.6", "lazy": "0.35", "epochs": "16"],
     "Network split": ["partition": "120s..240s:0.4"],

@@ -39,11 +39,11 @@ public struct ApplicationTransaction<App: ReplicatedApplication> {
   // MARK: Reading
 
   public subscript<Value>(row: Row<Value>) -> Value? {
-    get throws(Aborted) { try state[row] }
+    get throws { try state[row] }
   }
 
   public subscript<Value>(row: Row<Value>, default value: @autoclosure () -> Value) -> Value {
-    get throws(Aborted) { try state[row] ?? value() }
+    get throws { try state[row] ?? value() }
   }
 
   /// The rows in order. Each of them counts against the budget, so give a limit if you need only
@@ -51,13 +51,13 @@ public struct ApplicationTransaction<App: ReplicatedApplication> {
   public subscript<Key, Value>(
     rows: Rows<Key, Value>, limit limit: Int = .max
   ) -> [(key: Key, value: Value)] {
-    get throws(Aborted) { try state[rows, limit: limit] }
+    get throws { try state[rows, limit: limit] }
   }
 
   // MARK: Writing
 
   /// Writes a row, or deletes it if the value is nil.
-  public mutating func set<Value>(_ row: Row<Value>, to value: Value?) throws(Aborted) {
+  public mutating func set<Value>(_ row: Row<Value>, to value: Value?) throws {
     guard row.key.count <= StateMap.keyLimit else {
       throw state.meter.abort(.keyTooLong(table: row.range.table))
     }
@@ -73,7 +73,7 @@ public struct ApplicationTransaction<App: ReplicatedApplication> {
     try put(row.key, bytes)
   }
 
-  public mutating func delete<Value>(_ row: Row<Value>) throws(Aborted) { try set(row, to: nil) }
+  public mutating func delete<Value>(_ row: Row<Value>) throws { try set(row, to: nil) }
 
   /// Changes a row, or the default if the row is absent, and returns the new value.
   @discardableResult
@@ -98,7 +98,7 @@ public struct ApplicationTransaction<App: ReplicatedApplication> {
   }
 
   /// Appends an event to the feed that clients follow.
-  public mutating func emit(_ event: App.Event) throws(Aborted) {
+  public mutating func emit(_ event: App.Event) throws {
     let bytes = keepsEvents ? try encode(event) : []
     try state.meter.chargeWrite(bytes: bytes.count)
     events.append(event)
@@ -107,7 +107,7 @@ public struct ApplicationTransaction<App: ReplicatedApplication> {
 
   /// Has ``ReplicatedApplication/wake(_:in:)`` called in the first later block at or after a time.
   /// An idle network makes a block for it.
-  public mutating func wake(at time: Timestamp, with alarm: App.Alarm) throws(Aborted) {
+  public mutating func wake(at time: Timestamp, with alarm: App.Alarm) throws {
     let row = try sender.bytes + encode(alarm)
     let size = StoredAlarm.keyBytes + row.count
     try state.meter.chargeWrite(bytes: size)

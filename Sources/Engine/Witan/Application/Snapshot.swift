@@ -16,7 +16,7 @@ public struct Snapshot {
   }
 
   public subscript<Value>(row: Row<Value>) -> Value? {
-    get throws(Aborted) {
+    get throws {
       try meter.charge()
       guard let bytes = try bytes(of: row.key) else { return nil }
       do { return try CBOR.decode(Value.self, from: bytes) } catch {
@@ -26,7 +26,7 @@ public struct Snapshot {
   }
 
   public subscript<Value>(row: Row<Value>, default value: @autoclosure () -> Value) -> Value {
-    get throws(Aborted) { try self[row] ?? value() }
+    get throws { try self[row] ?? value() }
   }
 
   /// The rows in order. Each of them counts against the budget, so give a limit if you need only
@@ -34,7 +34,7 @@ public struct Snapshot {
   public subscript<Key, Value>(
     rows: Rows<Key, Value>, limit limit: Int = .max
   ) -> [(key: Key, value: Value)] {
-    get throws(Aborted) {
+    get throws {
       try meter.charge(bytes: rows.range.start.count + rows.range.end.count)
       var reader = RowReader(rows.range, in: map)
       var found: [(key: Key, value: Value)] = []
@@ -45,6 +45,16 @@ public struct Snapshot {
         }
       } catch { throw meter.abort(error as? Aborted ?? .unreadable(table: rows.range.table)) }
       return found
+    }
+  }
+
+  /// The place after the last event that led to this state. The events after it are exactly those
+  /// that this state doesn't reflect yet.
+  public var eventCursor: EventCursor {
+    get throws {
+      try meter.charge()
+      return try bytes(of: ReservedKey.totals()).flatMap { try? Totals(decoding: $0) }?.latest
+        ?? .start
     }
   }
 

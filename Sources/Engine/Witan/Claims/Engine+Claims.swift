@@ -44,8 +44,7 @@ extension Engine {
     let time = mempool.age(of: digest, at: now.uptime)
     proofs.due =
       now.uptime + max(replica.pacemaker.retransmission, min(time, replica.viewTimeout * 2))
-    proofs.deadline =
-      now.uptime + max(Micros(replica.parameters.turn), (time + replica.viewTimeout) * 4)
+    proofs.deadline = now.uptime + patience(after: time)
     if isProved, replica.hasSeat {
       let own = replica.sign(.proved, view: 0, sequence: 0, digest: digest)
       proofs.add(own)
@@ -53,6 +52,11 @@ extension Engine {
     }
     mempool[proofsOf: digest] = proofs
     admitIfEndorsed(digest)
+  }
+
+  /// The time to wait for the proofs of others, if this replica's own has taken `time`.
+  private func patience(after time: Micros) -> Micros {
+    max(Micros(replica.parameters.turn), (time + replica.viewTimeout) * 4)
   }
 
   mutating func receive(proved proof: SignedStatement, from sender: WorkAccount.Owner?) {
@@ -115,6 +119,11 @@ extension Engine {
         mempool.remove(request.digest)
         withdraw([request.digest])
         continue
+      }
+      // Members that can't be heard may have proved it.
+      if !replica.hearsQuorum {
+        let earlier = mempool[proofsOf: request.digest].deadline
+        mempool[proofsOf: request.digest].deadline = max(earlier, now.uptime + patience(after: 0))
       }
       let proofs = mempool[proofsOf: request.digest]
       let isEndorsed = proofs.isQuorum(of: replica.members, in: replica.epoch)

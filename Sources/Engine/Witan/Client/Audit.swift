@@ -26,7 +26,7 @@
 /// All signatures are checked when they are added, and all evidence before it is returned, so that
 /// forged records convict no correct member. The order of records doesn't matter. Memory grows with
 /// the records.
-public struct Audit: Sendable {
+package struct Audit: Sendable {
   /// The key for which a correct replica signs at most one statement.
   private struct Position: Hashable {
     let signer: ReplicaID
@@ -68,12 +68,12 @@ public struct Audit: Sendable {
   private var ends: [CheckpointSummary] = []
 
   /// `verifier` must know the members of the audited epochs.
-  public init(_ verifier: Verifier) { self.verifier = verifier }
+  package init(_ verifier: Verifier) { self.verifier = verifier }
 
   // MARK: Adding records
 
   /// Adds a record of a replica's journal.
-  public mutating func add(_ record: Journal.Record) {
+  package mutating func add(_ record: Journal.Record) {
     switch record {
     case .viewChange(let viewChange), .leftView(let viewChange): add(viewChange)
     case .opened(let newView): add(newView)
@@ -85,7 +85,7 @@ public struct Audit: Sendable {
     }
   }
 
-  public mutating func add(_ certificate: CommitCertificate) {
+  package mutating func add(_ certificate: CommitCertificate) {
     add(certificate.commits, to: certificate.statement)
     if !decisions.contains(certificate), verifier.fault(of: certificate) == nil {
       decisions.append(certificate)
@@ -93,7 +93,7 @@ public struct Audit: Sendable {
   }
 
   /// Adds a certified state. One that ended an epoch convicts members that continued to vote in it.
-  public mutating func add(_ certificate: CheckpointCertificate) {
+  package mutating func add(_ certificate: CheckpointCertificate) {
     if certificate.endsEpoch, !ends.contains(certificate.summary) {
       ends.append(certificate.summary)
     }
@@ -101,7 +101,7 @@ public struct Audit: Sendable {
   }
 
   /// Adds the votes in a lock.
-  public mutating func add(_ lock: Lock) {
+  package mutating func add(_ lock: Lock) {
     switch lock {
     case .committed(let certificate, _): add(certificate)
     case .prepared(let certificate):
@@ -116,7 +116,7 @@ public struct Audit: Sendable {
   }
 
   /// Adds a view-change with all its locks.
-  public mutating func add(_ viewChange: ViewChange) {
+  package mutating func add(_ viewChange: ViewChange) {
     let id = ViewChangeID(viewChange.signed)
     guard viewChange.statement.kind == .viewChange, viewChangeIndices[id] == nil,
       add(viewChange.signed)
@@ -129,7 +129,7 @@ public struct Audit: Sendable {
 
   /// Adds a new-view. Its proposals can be derived only if the view-changes that it names are
   /// added, too.
-  public mutating func add(_ newView: NewView) {
+  package mutating func add(_ newView: NewView) {
     guard newView.statement.kind == .newView, !newViews.contains(newView), add(newView.signed)
     else { return }
     newViews.append(newView)
@@ -151,7 +151,7 @@ public struct Audit: Sendable {
   /// Adds a vote, or the statement of any other message. Returns false if its signature isn't
   /// valid.
   @discardableResult
-  public mutating func add(_ signed: SignedStatement) -> Bool {
+  package mutating func add(_ signed: SignedStatement) -> Bool {
     guard signed.statement.kind.isExclusive else { return false }
     let index = Position(signed)
     if let first = statements[index] {
@@ -189,31 +189,31 @@ public struct Audit: Sendable {
   // MARK: The verdict
 
   /// The result of an audit.
-  public struct Findings: Equatable, Sendable {
+  package struct Findings: Equatable, Sendable {
     /// Two different blocks that were decided at one sequence.
-    public struct Violation: Equatable, Sendable {
+    package struct Violation: Equatable, Sendable {
       /// The decision in the earlier view.
-      public let first: CommitCertificate
+      package let first: CommitCertificate
       /// The decision in the later view, or in the same view.
-      public let second: CommitCertificate
+      package let second: CommitCertificate
     }
 
     /// The forks, by sequence.
-    public let violations: [Violation]
+    package let violations: [Violation]
     /// One piece of evidence against each culprit, by ID.
-    public let evidence: [Evidence]
+    package let evidence: [Evidence]
 
     /// The convicted replicas, by ID.
-    public var culprits: [ReplicaID] { evidence.map(\.culprit) }
+    package var culprits: [ReplicaID] { evidence.map(\.culprit) }
 
     /// The voting power of the culprits among these members.
-    public func power(among members: Membership) -> VotingPower {
+    package func power(among members: Membership) -> VotingPower {
       members.power(of: culprits)
     }
   }
 
   /// Everything that the records so far prove.
-  public func findings() -> Findings {
+  package func findings() -> Findings {
     var whole = self
     for newView in newViews { whole.addProposals(of: newView) }
     return whole.judge()

@@ -2,27 +2,27 @@
 /// block's requests were executed: that takes a ``Receipt``.
 ///
 /// Two valid ones for different blocks at one height prove that the network has forked. An
-/// ``Audit`` of their certificates convicts the members who signed both.
-public struct CertifiedBlock: Equatable, Sendable, Canonical {
-  public let certificate: CommitCertificate
-  public let header: BlockHeader
+/// `Audit` of their certificates convicts the members who signed both.
+package struct CertifiedBlock: Equatable, Sendable, Canonical {
+  package let certificate: CommitCertificate
+  package let header: BlockHeader
   /// The changes of members up to the block's epoch.
-  public let lineage: [EpochChange]
+  package let lineage: [EpochChange]
 
-  public init(_ decision: Decision, lineage: [EpochChange] = []) {
+  package init(_ decision: Decision, lineage: [EpochChange] = []) {
     certificate = decision.certificate
     header = decision.block.header
     self.lineage = lineage
   }
 
-  public func encode(to writer: inout ByteWriter) {
+  package func encode(to writer: inout ByteWriter) {
     writer.write(ByteWriter.formatVersion)
     writer.write(certificate)
     writer.write(header)
     writer.write(lineage)
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  package init(from reader: inout ByteReader) throws(Malformed) {
     try reader.readVersion()
     certificate = try reader.read()
     header = try reader.read()

@@ -41,6 +41,13 @@ public enum ClientFailure: Error, Hashable, Sendable, CustomStringConvertible {
 }
 
 extension ClientFailure {
+  /// The error that a typed client throws. A claim that isn't proved has an error of its own.
+  package var forCaller: any Error {
+    guard case .declined(let reason) = self, !reason.isEmpty, !reason.hasPrefix(Ruling.provisional)
+    else { return self }
+    return Aborted.unproved(reason: reason)
+  }
+
   /// The reason why a call wasn't sent.
   public enum Objection: Hashable, Sendable, CustomStringConvertible {
     /// The queue is full. Continue when something has finished.

@@ -211,7 +211,7 @@ extension LightClient {
     case unproved(Unproved)
     /// The certified state is older than requested.
     case tooOld(certified: SequenceNumber, asked: SequenceNumber)
-    /// Two certified states after one sequence: the network has forked. An ``Audit`` of these
+    /// Two certified states after one sequence: the network has forked. An `Audit` of these
     /// certificates convicts the faulty members.
     case split(CheckpointCertificate, CheckpointCertificate)
 

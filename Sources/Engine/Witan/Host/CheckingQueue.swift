@@ -39,7 +39,7 @@ struct CheckingQueue: Sendable {
 
   /// Returns false if the frame was dropped.
   mutating func add(
-    _ frame: [UInt8], from source: Inbox<[UInt8]>.Source, on machine: UInt64?,
+    _ frame: [UInt8], from source: FrameSource, on machine: UInt64?,
     to replica: inout Replica
   ) -> Bool {
     if !isUsed { inbox = Inbox(members: replica.members, parameters: replica.parameters) }
@@ -146,7 +146,7 @@ extension [UInt8] {
   var isRequest: Bool { count > 1 && self[1] == Message.requestTag }
 }
 
-extension Inbox.Source {
+extension FrameSource {
   fileprivate var isClient: Bool { if case .client = self { true } else { false } }
 }
 
@@ -154,7 +154,7 @@ extension CheckingQueue {
   /// The work of a check, as far as the frame's kind and size show it. A client's frame has one
   /// signature. That of a replica may be full of them, up to those of a usual block.
   static func work(
-    on frame: [UInt8], from source: Inbox<[UInt8]>.Source, among members: Int
+    on frame: [UInt8], from source: FrameSource, among members: Int
   ) -> Micros {
     var signatures = 1
     if !source.isClient, frame.count > 1,

@@ -8,7 +8,7 @@ extension Engine {
 
   var isDiskHanging: Bool { diskBusySince.map { now.uptime - $0 > .seconds(5) } ?? false }
 
-  mutating func receive(_ frame: [UInt8], from source: Inbox<[UInt8]>.Source) {
+  mutating func receive(_ frame: [UInt8], from source: FrameSource) {
     var machine: UInt64?
     let owner: WorkAccount.Owner
     switch source {
@@ -28,7 +28,7 @@ extension Engine {
     }
   }
 
-  private mutating func admits(_ frame: [UInt8], from source: Inbox<[UInt8]>.Source) -> Bool {
+  private mutating func admits(_ frame: [UInt8], from source: FrameSource) -> Bool {
     guard case .replica(let peer) = source, let direction = Feed.direction(of: frame) else {
       return true
     }

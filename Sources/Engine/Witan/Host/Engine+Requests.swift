@@ -260,4 +260,7 @@ extension Replica {
 
   /// Whether the application's state isn't known to differ from the certified one.
   package var isTrusted: Bool { execution.isTrusted }
+
+  /// The block of the latest certified state that this replica has.
+  package var servableSequence: SequenceNumber? { isTrusted ? servableCertificate?.sequence : nil }
 }

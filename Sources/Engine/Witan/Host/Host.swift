@@ -8,7 +8,7 @@
 /// The host owns the replica, the application, the requests and sessions of clients, the order of
 /// the journal, and the states of checkpoints. Votes, replies and executions wait until the records
 /// that they depend on are durable. New events can be handled during a write, and one write
-/// releases everything before it. `Documentation/Build/Embedding.md` lists the duties of the node
+/// releases everything before it. `Documentation/Reference/Host.md` lists the duties of the node
 /// around it.
 public struct Host: Sendable {
   /// A stored property: the simulator reads it with every message, and a computed one would copy
@@ -208,7 +208,7 @@ public struct Host: Sendable {
   /// The reason why this node can't judge claims at present, or nil.
   public var solverProblem: String? { hosted.claims.problem }
 
-  /// The time for which the records that an ``Audit`` needs are archived: as long as stake can be
+  /// The time for which the records that an `Audit` needs are archived: as long as stake can be
   /// slashed.
   public var auditPeriod: Duration {
     get { engine.auditPeriod }

@@ -6,7 +6,7 @@ public enum HostAction: Sendable {
   case write([Journal.Record])
   /// Replace the whole journal by these records, atomically and durably, and report `.written`.
   case rewrite([Journal.Record])
-  /// Append records to the archive, sync it, and report `.archived`. An ``Audit`` needs them until
+  /// Append records to the archive, sync it, and report `.archived`. An `Audit` needs them until
   /// the given time of day.
   case archive([Journal.Record], until: Timestamp)
   /// Have the replica's `StateWorker` perform this job, on another thread, and report `.worked`. No
@@ -37,7 +37,7 @@ public enum HostAction: Sendable {
 /// An event that the node passes to its ``Host``.
 public enum HostEvent: Sendable {
   /// A frame arrived from this replica or client, as authenticated by its connection.
-  case frame([UInt8], from: Inbox<[UInt8]>.Source)
+  case frame([UInt8], from: FrameSource)
   /// A client has connected from the machine with this number, such as its IPv4 address. Without
   /// this event, each connection counts as a machine, and gets a share of its own.
   case clientJoined(UInt64, machine: UInt64)
@@ -92,7 +92,7 @@ public struct PageRequest: Sendable {
 /// A received frame with the verifier that checks it.
 public struct Unchecked: Sendable {
   package let frame: [UInt8]
-  package let source: Inbox<[UInt8]>.Source
+  package let source: FrameSource
   let owner: WorkAccount.Owner
   let verifier: Verifier
   /// An estimate of the check's duration.
@@ -142,7 +142,7 @@ public struct Checked: Sendable {
     case refused(Rejection, kind: StatementKind?, signer: ReplicaID?)
   }
 
-  let source: Inbox<[UInt8]>.Source
+  let source: FrameSource
   let owner: WorkAccount.Owner
   let bytes: Int
   /// The estimate for the check, and the time that it took.

@@ -21,19 +21,12 @@
 ///   replicas that were served there last give way to those that were served there longer ago. So
 ///   each replica that keeps trying gets a place before any other is served twice, and a new-view
 ///   arrives whatever others send.
-/// - All clients share one room. A connection may use at most as much as is free, and a machine three
+/// - All clients share one room. A connection may use at most as much as is free, and a machine
+/// three
 ///   times as much, so that newcomers always find some.
-public struct Inbox<Frame: Sendable>: Sendable {
-  /// The sender of a frame, as authenticated by its connection.
-  public enum Source: Hashable, Sendable {
-    /// A replica. Non-members share one lane.
-    case replica(ReplicaID)
-    /// A client, by a number that the node assigns to its connection.
-    case client(UInt64)
-  }
-
+package struct Inbox<Frame: Sendable>: Sendable {
   /// The reason why a frame was dropped. Its sender repeats it when a timer fires.
-  public enum DropReason: Int, CaseIterable, Sendable, CustomStringConvertible {
+  package enum DropReason: Int, CaseIterable, Sendable, CustomStringConvertible {
     /// The frame is longer than any valid one.
     case tooLong
     /// The sender has too many waiting frames.
@@ -45,7 +38,7 @@ public struct Inbox<Frame: Sendable>: Sendable {
     /// The frame was accepted, but then gave way to another replica's.
     case displaced
 
-    public var description: String {
+    package var description: String {
       switch self {
       case .tooLong: "the frame exceeds the size limit"
       case .tooMany: "its sender has too many waiting frames"
@@ -57,21 +50,21 @@ public struct Inbox<Frame: Sendable>: Sendable {
   }
 
   /// Counts of a sender's frames.
-  public struct Tally: Equatable, Sendable {
+  package struct Tally: Equatable, Sendable {
     /// The number of accepted frames.
-    public fileprivate(set) var kept: UInt64 = 0
+    package fileprivate(set) var kept: UInt64 = 0
     /// The number of frames that the verifier or the replica refused later.
-    public fileprivate(set) var refused: UInt64 = 0
+    package fileprivate(set) var refused: UInt64 = 0
     private var dropped = SIMD8<UInt64>()
 
     /// The number of frames that were dropped for this reason.
-    public fileprivate(set) subscript(reason: DropReason) -> UInt64 {
+    package fileprivate(set) subscript(reason: DropReason) -> UInt64 {
       get { dropped[reason.rawValue] }
       set { dropped[reason.rawValue] = newValue }
     }
   }
 
-  typealias Taken = (frame: Frame, source: Source, owner: WorkAccount.Owner)
+  typealias Taken = (frame: Frame, source: FrameSource, owner: WorkAccount.Owner)
 
   private struct Entry: Sendable {
     let frame: Frame
@@ -115,9 +108,9 @@ public struct Inbox<Frame: Sendable>: Sendable {
   /// The bytes that clients were served beyond what replicas were, since both have been waiting.
   private var lead = 0
   /// The number of waiting bytes, including the overhead of each frame.
-  public private(set) var bytes = 0
+  package private(set) var bytes = 0
 
-  public init(members: Membership, parameters: Parameters) {
+  package init(members: Membership, parameters: Parameters) {
     self.members = members
     self.parameters = parameters
     room = InboxRoom(members: members.count, parameters: parameters)
@@ -126,14 +119,14 @@ public struct Inbox<Frame: Sendable>: Sendable {
     clients = ClientQueue(countLimit: room.clientFrames, byteLimit: room.clientBytes)
   }
 
-  public var count: Int { peers.count + clients.count }
-  public var isEmpty: Bool { count == 0 }
+  package var count: Int { peers.count + clients.count }
+  package var isEmpty: Bool { count == 0 }
 
   func hasFrames(from machine: UInt64) -> Bool { clients.count(from: machine) > 0 }
 
   /// The counts of a replica's frames, or of all clients' frames together: the number of clients
   /// isn't bounded.
-  public func tally(of source: Source) -> Tally {
+  package func tally(of source: FrameSource) -> Tally {
     switch source {
     case .replica(let id): lanes[lane(of: id)].tally
     case .client: clientTally
@@ -143,8 +136,8 @@ public struct Inbox<Frame: Sendable>: Sendable {
   /// Adds a frame of `length` bytes. Returns the reason if it was dropped. By default a client's
   /// connection is the only one of its machine.
   @specialized(where Frame == [UInt8])
-  public mutating func add(
-    _ frame: Frame, bytes length: Int, from source: Source, on machine: UInt64? = nil
+  package mutating func add(
+    _ frame: Frame, bytes length: Int, from source: FrameSource, on machine: UInt64? = nil
   ) -> DropReason? {
     let reason: DropReason?
     switch source {
@@ -160,7 +153,7 @@ public struct Inbox<Frame: Sendable>: Sendable {
   }
 
   /// Removes and returns the next frame, or nil if the inbox is empty.
-  public mutating func next() -> (frame: Frame, source: Source)? {
+  package mutating func next() -> (frame: Frame, source: FrameSource)? {
     next { _, _ in true }.map { ($0.frame, $0.source) }
   }
 
@@ -210,7 +203,7 @@ public struct Inbox<Frame: Sendable>: Sendable {
   /// Records that a frame was refused after verification. If no correct replica sends such a frame,
   /// its sender is served less while others wait. A client isn't charged: it has already paid with
   /// its turn, and could return under another number.
-  public mutating func charge(_ rejection: Rejection, to source: Source) {
+  package mutating func charge(_ rejection: Rejection, to source: FrameSource) {
     guard case .replica(let id) = source else {
       clientTally.refused += 1
       return
@@ -227,7 +220,7 @@ public struct Inbox<Frame: Sendable>: Sendable {
   }
 
   /// Changes the members. Waiting frames keep their order, and remaining members keep their counts.
-  public mutating func beginEpoch(_ members: Membership) {
+  package mutating func beginEpoch(_ members: Membership) {
     let old = self
     self = Inbox(members: members, parameters: members.parameters ?? parameters)
     clients = old.clients

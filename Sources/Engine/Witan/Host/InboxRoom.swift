@@ -1,4 +1,4 @@
-/// The limits of an ``Inbox``, derived from what correct senders send. Sizes include the overhead
+/// The limits of an `Inbox`, derived from what correct senders send. Sizes include the overhead
 /// of each frame.
 package struct InboxRoom: Hashable, Sendable {
   /// The memory for a frame besides its bytes: its place in the queue, and an array header on the

@@ -2,7 +2,7 @@
 
 extension Replica {
   /// A violated invariant of the replica's state, or nil.
-  public var invariantFault: String? {
+  package var invariantFault: String? {
     var replica = self
     return brokenInvariant ?? replica.findFault() ?? slotFault
   }

@@ -1,6 +1,6 @@
 extension Replica {
   /// The maximum number of requests that wait at a replica.
-  public static var waitingLimit: Int { Mempool.countLimit }
+  package static var waitingLimit: Int { Mempool.countLimit }
 }
 
 /// The requests that wait to be executed: bounded, and fair between clients. The application

@@ -80,7 +80,7 @@ public struct ExecutionResult: Sendable {
   /// The time that an ``ExecutionJob`` took.
   var time: Micros?
 
-  public init(sequence: SequenceNumber, results: [[UInt8]]) {
+  package init(sequence: SequenceNumber, results: [[UInt8]]) {
     self.sequence = sequence
     self.results = results
   }
@@ -114,7 +114,7 @@ public struct QueryResult: Sendable {
   /// The time that the answer took, if it was measured.
   var time: Micros = 0
 
-  public init(outcome: Outcome, at sequence: SequenceNumber, proof: [UInt8] = []) {
+  package init(outcome: Outcome, at sequence: SequenceNumber, proof: [UInt8] = []) {
     self.outcome = outcome
     self.sequence = sequence
     self.proof = proof

@@ -1,11 +1,11 @@
 /// The sizes of a host's collections, for checks that they stay within their bounds.
-public struct ResourceUsage: Equatable, Sendable {
+package struct ResourceUsage: Equatable, Sendable {
   /// The size of one collection.
-  public struct Count: Equatable, Sendable {
-    public let name: StaticName
-    public let held: UInt64
+  package struct Count: Equatable, Sendable {
+    package let name: StaticName
+    package let held: UInt64
     /// The maximum that the parameters and the number of members allow.
-    public let bound: UInt64
+    package let bound: UInt64
 
     init(_ name: StaticName, _ held: Int, atMost bound: UInt64) {
       self.name = name
@@ -15,9 +15,9 @@ public struct ResourceUsage: Equatable, Sendable {
   }
 
   /// The counts, always in the same order.
-  public let counts: [Count]
+  package let counts: [Count]
 
-  public var exceeded: [Count] { counts.filter { $0.held > $0.bound } }
+  package var exceeded: [Count] { counts.filter { $0.held > $0.bound } }
 }
 
 extension Host {
@@ -25,7 +25,7 @@ extension Host {
   ///
   /// Epoch changes and evidence aren't bounded by a constant, but by the number of epochs and of
   /// faulty members.
-  public var resourceUsage: ResourceUsage { engine.resourceUsage }
+  package var resourceUsage: ResourceUsage { engine.resourceUsage }
 
   /// The queues, shares and counters that are in use. Each returns to zero in an idle network.
   package var busyResources: [String] {

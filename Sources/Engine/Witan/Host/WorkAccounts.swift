@@ -12,14 +12,14 @@ public struct WorkAccount: Hashable, Sendable {
   public internal(set) var bytes: UInt64 = 0
   /// The size of those that were useless: unrequested, invalid, or beyond its room. Each counts as
   /// 1 KiB at least.
-  public internal(set) var wastedBytes: UInt64 = 0
+  package internal(set) var wastedBytes: UInt64 = 0
   /// The time for its checks, queries, blocks and claims, and for the blocks and pages that it has
   /// asked for.
-  public var workTime: Duration { Duration(work) }
+  package var workTime: Duration { Duration(work) }
   /// This host's time of day when a member's latest proposal or vote arrived.
-  public internal(set) var lastVote: Timestamp?
+  package internal(set) var lastVote: Timestamp?
   /// The amount by which a member says that its clock is ahead, less the latency of its message.
-  public internal(set) var clockOffset: Duration?
+  package internal(set) var clockOffset: Duration?
 
   package internal(set) var work: Micros = 0
   fileprivate var lastFrame: Micros = 0

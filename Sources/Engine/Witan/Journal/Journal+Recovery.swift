@@ -3,10 +3,10 @@ extension Journal {
   ///
   /// `compacted` is equivalent to all records absorbed so far. The size is bounded by two windows
   /// of blocks, and two view-changes of each member.
-  public struct Recovery: Sendable {
+  package struct Recovery: Sendable {
     /// The latest own state that is certified. The application must be restored to it, or to its
     /// first state if this is nil.
-    public private(set) var foundation: CheckpointRecord?
+    package private(set) var foundation: CheckpointRecord?
     private(set) var foundationCertificate: CheckpointCertificate?
     private(set) var stable: CheckpointCertificate?
     private(set) var lineage: [EpochChange] = []
@@ -31,9 +31,9 @@ extension Journal {
       var decided: CommitCertificate?
     }
 
-    public init() {}
+    package init() {}
 
-    public init(_ records: some Sequence<Record>) {
+    package init(_ records: some Sequence<Record>) {
       absorb(contentsOf: Array(records)[...])
     }
 
@@ -71,7 +71,7 @@ extension Journal {
     ///
     /// Records of single sequences are skipped until the last checkpoint is known: most of a long
     /// journal lies below it, and no other record depends on them.
-    public mutating func absorb(contentsOf records: ArraySlice<Record>) {
+    package mutating func absorb(contentsOf records: ArraySlice<Record>) {
       for index in records.indices where records[index].sequence == nil { absorb(records[index]) }
       let low = foundation?.summary.sequence ?? 0
       for index in records.indices {
@@ -79,7 +79,7 @@ extension Journal {
       }
     }
 
-    public mutating func absorb(_ record: Record) {
+    package mutating func absorb(_ record: Record) {
       switch record {
       case .preparing(let view): preparing = view
       case .block(let block): at(block.header.height) { $0.keep(block) }
@@ -192,7 +192,7 @@ extension Journal {
     }
 
     /// An equivalent list of records, for rewriting the journal.
-    public var compacted: [Record] {
+    package var compacted: [Record] {
       var records: [Record] = lineage.map { .epoch($0) }
       if let foundation, let foundationCertificate {
         records += [.checkpoint(foundation), .stable(foundationCertificate)]

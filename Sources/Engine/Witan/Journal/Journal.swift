@@ -1,7 +1,7 @@
 /// The records that a replica needs after a restart to never contradict itself.
 public enum Journal {
   /// The default time for which records for audits are kept: as long as a ledger can slash stake.
-  public static let auditPeriod: Duration = .days(21)
+  package static let auditPeriod: Duration = .days(21)
 
   /// An entry of the journal. Large values are indirect, so that effects and lists of records are
   /// small.
@@ -34,12 +34,12 @@ public enum Journal {
 }
 
 extension Journal.Record {
-  /// Whether an ``Audit`` may need this record after a stable checkpoint has covered it.
+  /// Whether an `Audit` may need this record after a stable checkpoint has covered it.
   ///
   /// When a network forks, the evidence may be in the first view that faulty members opened
   /// incorrectly, and the replica that entered it doesn't know that yet. Hosts therefore archive
   /// such records for as long as stake can be slashed. They aren't needed for recovery.
-  public var isForAudits: Bool {
+  package var isForAudits: Bool {
     switch self {
     case .viewChange, .opened, .leftView, .locked, .decided, .stable, .epoch: true
     case .preparing, .block, .checkpoint, .rejoining: false
@@ -52,7 +52,7 @@ public struct ViewID: Hashable, Sendable, Canonical {
   public let epoch: Epoch
   public let view: View
 
-  public init(_ view: View, in epoch: Epoch) {
+  package init(_ view: View, in epoch: Epoch) {
     self.epoch = epoch
     self.view = view
   }

@@ -23,7 +23,7 @@
 ///
 /// A replica that isn't a member of the epoch follows decisions and doesn't vote.
 public struct Replica: Sendable {
-  public enum Phase: Hashable, Sendable {
+  package enum Phase: Hashable, Sendable {
     /// Agreeing on blocks under the view's leader.
     case active
     /// Waiting for the view to open. Votes of earlier views are neither sent nor counted.
@@ -42,7 +42,7 @@ public struct Replica: Sendable {
   /// Nil if the replica isn't a member, lacks the key that the members know, or may not vote.
   private(set) var ownSeat: Seat?
   /// The invariant that this replica found violated. It handles no input after that.
-  public private(set) var brokenInvariant: String?
+  package private(set) var brokenInvariant: String?
 
   /// The current view, or the one that the replica is changing to.
   public internal(set) var view: View = 0 {
@@ -50,7 +50,7 @@ public struct Replica: Sendable {
   }
   /// Stored because each prepare needs it.
   private(set) var leader = Seat(0)
-  public internal(set) var phase: Phase = .active
+  package internal(set) var phase: Phase = .active
   var now: Micros = 0
   /// The host's time of day, for the timestamps of blocks.
   var timeOfDay: Timestamp = 0
@@ -194,7 +194,7 @@ public struct Replica: Sendable {
   /// The parameters of the current epoch.
   @inline(__always)
   public var parameters: Parameters { position.parameters }
-  @inlinable public var verifier: Verifier { _read { yield lineage.verifier } }
+  @inlinable package var verifier: Verifier { _read { yield lineage.verifier } }
   @inline(__always)
   var stable: CheckpointCertificate? { position.stable }
   /// The digest of the genesis, which identifies the network.
@@ -214,13 +214,13 @@ public struct Replica: Sendable {
   package var isAbstaining: Bool { viewAtRestart == ViewID(view, in: position.epoch) }
 
   public var epoch: Epoch { position.epoch }
-  public var currentMembers: Membership { position.members }
-  public var currentLeader: ReplicaID { position.members[leader].id }
+  package var currentMembers: Membership { position.members }
+  package var currentLeader: ReplicaID { position.members[leader].id }
   @inlinable public var executed: SequenceNumber { execution.executed }
   /// The digest of the last executed block.
-  @inlinable public var lastBlock: Digest { execution.lastBlock }
+  @inlinable package var lastBlock: Digest { execution.lastBlock }
   /// The sequence of the last stable checkpoint, or zero before the first one.
-  public var stableSequence: SequenceNumber { position.low }
+  package var stableSequence: SequenceNumber { position.low }
   /// Whether the replica only follows the others, because it has lost its journal: see
   /// ``Rejoining``.
   public var hasLostVotes: Bool { rejoining != nil }
@@ -230,7 +230,7 @@ public struct Replica: Sendable {
   /// What this program lacks for the latest known epoch.
   var missingSupport: Outdated? { verifier.parameters.missingSupport(ofRevision: revision) }
 
-  public var gatheredEvidence: [Evidence] { evidence.evidence }
+  package var gatheredEvidence: [Evidence] { evidence.evidence }
   /// The time that a request, or the opening of a view, may take at present.
   package var viewTimeout: Micros { pacemaker.viewTimeout }
   /// The number of times that the view time-out is doubled.

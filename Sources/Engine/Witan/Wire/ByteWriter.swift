@@ -87,7 +87,7 @@ public struct ByteWriter: Sendable {
   }
 
   /// Appends a tag and the value that it describes.
-  package mutating func write(tag: UInt8, _ value: some Canonical) {
+  public mutating func write(tag: UInt8, _ value: some Canonical) {
     write(tag)
     write(value)
   }

@@ -3,23 +3,23 @@ public struct CheckpointSummary: Hashable, Sendable, Canonical {
   /// The last executed sequence.
   public let sequence: SequenceNumber
   /// The digest of the block at that sequence.
-  public let lastBlock: Digest
+  package let lastBlock: Digest
   /// That block's timestamp.
   public let timestamp: Timestamp
   /// The root of the application's state.
-  public let applicationRoot: Digest
+  package let applicationRoot: Digest
   /// The root of the engine's part of the state: sessions, members and parameters.
-  public let systemRoot: Digest
+  package let systemRoot: Digest
   /// The epoch of the next sequence.
   public let epoch: Epoch
   /// The digest of that epoch's members.
   public let members: Digest
   /// The later sequence at which a ``NetworkChange`` may end that epoch, or zero.
-  public let plannedEnd: SequenceNumber
+  package let plannedEnd: SequenceNumber
   /// The digest of all fields above.
   public private(set) var digest = Digest.zero
 
-  public init(
+  package init(
     sequence: SequenceNumber, lastBlock: Digest, timestamp: Timestamp, applicationRoot: Digest,
     systemRoot: Digest, epoch: Epoch, members: Digest, plannedEnd: SequenceNumber = 0
   ) {
@@ -78,7 +78,7 @@ public struct CheckpointCertificate: Equatable, Sendable, Canonical {
   }
 
   /// Whether the members change after this checkpoint.
-  public var endsEpoch: Bool { summary.epoch != epoch }
+  package var endsEpoch: Bool { summary.epoch != epoch }
 
   public func encode(to writer: inout ByteWriter) {
     writer.write(summary)
@@ -105,11 +105,11 @@ public struct CheckpointCertificate: Equatable, Sendable, Canonical {
 
 /// A change of members: the last checkpoint of an epoch, and the members of the next.
 public struct EpochChange: Equatable, Sendable, Canonical {
-  public let certificate: CheckpointCertificate
+  package let certificate: CheckpointCertificate
   /// The members of the next epoch. The certified state contains their digest.
   public let members: Membership
 
-  public init(certificate: CheckpointCertificate, members: Membership) {
+  package init(certificate: CheckpointCertificate, members: Membership) {
     self.certificate = certificate
     self.members = members
   }

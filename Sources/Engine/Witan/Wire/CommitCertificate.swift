@@ -8,9 +8,9 @@ public struct CommitCertificate: Equatable, Sendable, Canonical {
   public let sequence: SequenceNumber
   /// The digest of the block.
   public let digest: Digest
-  public let commits: SignatureSet
+  package let commits: SignatureSet
 
-  public init(
+  package init(
     epoch: Epoch, view: View, sequence: SequenceNumber, digest: Digest, commits: SignatureSet
   ) {
     self.epoch = epoch

@@ -5,9 +5,9 @@ public struct CompactBlock: StatementBody {
   /// The digests of all requests, in order.
   public let digests: [Digest]
   /// Some of those requests.
-  public let included: [Request]
+  package let included: [Request]
 
-  public init(_ block: Block, including included: [Request]) {
+  package init(_ block: Block, including included: [Request]) {
     header = block.header
     digests = block.requests.map(\.digest)
     self.included = included
@@ -40,7 +40,7 @@ public struct MissingRequests: StatementBody {
   /// Their places in the block.
   public let indices: [UInt32]
 
-  public init(indices: [UInt32]) { self.indices = indices }
+  package init(indices: [UInt32]) { self.indices = indices }
 
   public func encode(to writer: inout ByteWriter) { writer.write(indices) }
 

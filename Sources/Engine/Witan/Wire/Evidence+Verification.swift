@@ -31,7 +31,7 @@ public enum EvidenceFault: Error, Hashable, Sendable, CustomStringConvertible {
 extension Verifier {
   /// Creates a verifier that knows the members of an epoch, if the lineage leads there. Later
   /// changes are ignored, because a verifier forgets old members.
-  public init(
+  package init(
     genesis: Genesis, lineage: [EpochChange], upTo epoch: Epoch, scheme: SignatureScheme
   ) throws(EvidenceFault) {
     self.init(genesis: genesis, scheme: scheme)

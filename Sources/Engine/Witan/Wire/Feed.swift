@@ -13,13 +13,13 @@ public struct Feed: StatementBody {
     public var limit: SequenceNumber
     /// The latest checkpoint whose certificate it has.
     public var certified: SequenceNumber
-    public var knownEpoch: Epoch
+    package var knownEpoch: Epoch
     /// Whether blocks that were sent before must be sent again.
-    public var isRepeated = false
+    package var isRepeated = false
     /// Whether blocks alone won't take the follower further.
-    public var needsState = false
+    package var needsState = false
 
-    public init(
+    package init(
       received: SequenceNumber, limit: SequenceNumber, certified: SequenceNumber = 0,
       knownEpoch: Epoch = 0
     ) {
@@ -49,7 +49,7 @@ public struct Feed: StatementBody {
   public let key: PublicKey
   public let content: Content
 
-  public init(_ content: Content, by key: PublicKey) {
+  package init(_ content: Content, by key: PublicKey) {
     self.key = key
     self.content = content
   }

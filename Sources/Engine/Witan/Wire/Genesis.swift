@@ -162,12 +162,12 @@ public struct Genesis: Hashable, Sendable, Canonical {
 }
 
 /// A host or a recovery was given another application than the one that the genesis names.
-public struct OtherApplication: Error, Hashable, CustomStringConvertible {
+package struct OtherApplication: Error, Hashable, CustomStringConvertible {
   /// The name in the genesis.
-  public let expected: String
-  public let given: String
+  package let expected: String
+  package let given: String
 
-  public var description: String {
+  package var description: String {
     "the network runs the application \(expected.debugDescription), not \(given.debugDescription)"
   }
 }

@@ -16,7 +16,7 @@ public indirect enum Lock: Equatable, Sendable, Canonical {
 
   var digest: Digest { header.digest }
 
-  public var isDecided: Bool {
+  package var isDecided: Bool {
     if case .committed = self { true } else { false }
   }
 

@@ -4,7 +4,7 @@
 /// power and as evenly as possible. Each half is split in the same way. So a member's number of
 /// turns stays close to its share in any range of views, however it splits its stake. With equal
 /// powers, the seats follow each other in order.
-public struct LeaderOrder: Sendable {
+package struct LeaderOrder: Sendable {
   /// The voting power of each group of seats. Element `step + seat` is for `seat`, `seat + step`,
   /// `seat + 2 * step` and so on, where `step` is a power of two.
   private var sums: [UInt64]
@@ -13,7 +13,7 @@ public struct LeaderOrder: Sendable {
 
   /// `powers` are by seat, and their total is from 1 to `VotingPower.totalLimit`. View 0 is a turn
   /// of `first`.
-  public init(powers: [VotingPower], first: Seat) {
+  package init(powers: [VotingPower], first: Seat) {
     var leaves = 1
     while leaves < powers.count { leaves *= 2 }
     sums = Array(repeating: 0, count: 2 * leaves)
@@ -27,7 +27,7 @@ public struct LeaderOrder: Sendable {
     }
   }
 
-  public func leader(of view: View) -> Seat {
+  package func leader(of view: View) -> Seat {
     guard sums[1] > 0 else { return Seat(0) }
     var position = UInt128((view.rawValue % sums[1] + offset) % sums[1])
     var seat = 0

@@ -48,7 +48,7 @@ public indirect enum Message: Equatable, Sendable {
 
   /// Whether other replicas than the signer may deliver this message. Questions and answers concern
   /// only two replicas.
-  public var mayBeRelayed: Bool {
+  package var mayBeRelayed: Bool {
     // The receiver may have to ask the leader for requests.
     if case .compactPrePrepare = self { return false }
     return kind.map { $0.isExclusive || $0 == .evidence || $0 == .proved } ?? true

@@ -151,10 +151,10 @@ public struct Parameters: Hashable, Sendable, Canonical {
 extension Parameters {
   /// A parameter with its name in changes and options.
   public struct Field: Sendable {
-    public enum Unit: Sendable { case count, bytes, microseconds }
+    package enum Unit: Sendable { case count, bytes, microseconds }
 
     public let name: String
-    public let unit: Unit
+    package let unit: Unit
     public let get: @Sendable (Parameters) -> UInt64
     /// Returns false if the parameter's type can't hold the value.
     public let set: @Sendable (inout Parameters, UInt64) -> Bool

@@ -9,9 +9,9 @@ public struct PreparedCertificate: Equatable, Sendable, Canonical {
   /// The leader's signature of its proposal.
   public let proposal: Signature
   /// The prepares of backups.
-  public let prepares: SignatureSet
+  package let prepares: SignatureSet
 
-  public init(
+  package init(
     header: BlockHeader, epoch: Epoch, view: View, proposal: Signature, prepares: SignatureSet
   ) {
     self.header = header

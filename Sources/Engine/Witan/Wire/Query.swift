@@ -15,9 +15,9 @@ public struct Query: Equatable, Sendable, Canonical {
   /// Distinguishes this query from earlier ones with the same question, whose answers may be
   /// outdated.
   public let number: UInt64
-  public let mode: Mode
+  package let mode: Mode
   /// The last epoch whose members the client knows.
-  public let knownEpoch: Epoch
+  package let knownEpoch: Epoch
   /// The question, which only the application interprets.
   public let content: [UInt8]
   /// Covers all fields above and the network.
@@ -25,7 +25,7 @@ public struct Query: Equatable, Sendable, Canonical {
   /// The digest of all fields above, by which an answer names its query.
   public private(set) var digest = Digest.zero
 
-  public init(
+  package init(
     number: UInt64, mode: Mode, knownEpoch: Epoch = 0, content: [UInt8], signer: Signer,
     chain: Digest
   ) {

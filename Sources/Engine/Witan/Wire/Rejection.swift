@@ -1,5 +1,5 @@
 /// The reason why an input was refused. A refused input has no effect except for its sender's
-/// quota: it uses the sender's share of the ``Inbox``, and, if no correct replica sends such a
+/// quota: it uses the sender's share of the `Inbox`, and, if no correct replica sends such a
 /// message, also its allowance for answers.
 public enum Rejection: Error, Hashable, Sendable, CustomStringConvertible {
   // Reasons of the verifier.
@@ -57,7 +57,7 @@ public enum Rejection: Error, Hashable, Sendable, CustomStringConvertible {
 
   /// Whether the signer must be faulty, because no correct replica signs such a message. This
   /// assumes at most f faulty members where a leader must know earlier decisions.
-  public var provesFault: Bool {
+  package var provesFault: Bool {
     switch self {
     // Other replicas may know more or fewer epochs than this one.
     case .badCertificate(.unknownEpoch), .badCertificate(.outsideTerm), .badCertificate(.otherEnd):

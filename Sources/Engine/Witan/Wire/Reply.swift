@@ -163,23 +163,23 @@ public struct ReplyBody: Canonical, Hashable {
   public private(set) var reason = ""
   /// If the request is refused as stale, the highest number of its client that has run. Otherwise
   /// zero.
-  public private(set) var lastNumber: UInt64 = 0
+  package private(set) var lastNumber: UInt64 = 0
 
   private static let reasonLimit = 1_024
   private static let printable: ClosedRange<UInt8> = 0x20...0x7E
 
-  public init(declining request: Request, reason: String) {
+  package init(declining request: Request, reason: String) {
     self.init(to: request, outcome: .refused(.declined))
     let bytes = reason.utf8.prefix(Self.reasonLimit).map { Self.printable.contains($0) ? $0 : 0x20 }
     self.reason = String(decoding: bytes, as: UTF8.self)
   }
 
-  public init(stale request: Request, after lastNumber: UInt64) {
+  package init(stale request: Request, after lastNumber: UInt64) {
     self.init(to: request, outcome: .refused(.stale))
     self.lastNumber = lastNumber
   }
 
-  public init(to request: Request, outcome: Outcome) {
+  package init(to request: Request, outcome: Outcome) {
     client = request.client
     number = request.number
     self.request = request.digest
@@ -220,24 +220,24 @@ public typealias Answer = Sealed<AnswerBody>
 
 public struct AnswerBody: StatementBody {
   /// The proof of a certified read.
-  public struct Certification: Equatable, Sendable, Canonical {
+  package struct Certification: Equatable, Sendable, Canonical {
     /// The stable checkpoint that contains the application's root.
-    public let certificate: CheckpointCertificate
+    package let certificate: CheckpointCertificate
     /// The application's proof of the result against that root; never empty.
-    public let proof: [UInt8]
+    package let proof: [UInt8]
 
-    public init(certificate: CheckpointCertificate, proof: [UInt8]) {
+    package init(certificate: CheckpointCertificate, proof: [UInt8]) {
       self.certificate = certificate
       self.proof = proof
     }
 
-    public func encode(to writer: inout ByteWriter) {
+    package func encode(to writer: inout ByteWriter) {
       writer.write(certificate)
       writer.write(bytes: proof)
     }
 
     /// Throws if the proof is empty.
-    public init(from reader: inout ByteReader) throws(Malformed) {
+    package init(from reader: inout ByteReader) throws(Malformed) {
       certificate = try CheckpointCertificate(from: &reader)
       proof = try reader.readBytes("bytes of a proof", limit: Bounds.queryBytes)
       guard !proof.isEmpty else { throw .invalid("proof of an answer") }
@@ -250,11 +250,11 @@ public struct AnswerBody: StatementBody {
   public let outcome: Outcome
   /// The epoch changes after the one that the client of a certified read knows, even for a refusal:
   /// the client needs them to verify the signature. At most `Bounds.lineage`.
-  public let lineage: [EpochChange]
+  package let lineage: [EpochChange]
   /// The proof of a certified read. Nil for a refusal.
-  public let certification: Certification?
+  package let certification: Certification?
 
-  public init(
+  package init(
     client: PublicKey, query: Digest, outcome: Outcome, lineage: [EpochChange] = [],
     certification: Certification? = nil
   ) {

@@ -21,7 +21,7 @@ public struct Sealed<Body: StatementBody>: Equatable, Sendable {
   }
 
   /// Creates and signs a statement for this body.
-  public init(
+  package init(
     _ kind: StatementKind, _ body: Body, epoch: Epoch, view: View = 0,
     sequence: SequenceNumber = 0, by id: ReplicaID, with signer: Signer, chain: Digest
   ) {

@@ -4,7 +4,7 @@ public struct SignatureSet: Equatable, Sendable, Canonical {
   /// The signatures in the order of the seats.
   public let signatures: [Signature]
 
-  public init(seats: SeatSet, signatures: [Signature]) {
+  package init(seats: SeatSet, signatures: [Signature]) {
     self.seats = seats
     self.signatures = signatures
   }

@@ -3,9 +3,9 @@ public struct StateQuery: StatementBody {
   /// The digests of the pages; none for the manifest.
   public let pages: [Digest]
   /// The last epoch whose members the sender knows. The manifest's lineage begins after it.
-  public let knownEpoch: Epoch
+  package let knownEpoch: Epoch
 
-  public init(pages: [Digest] = [], knownEpoch: Epoch) {
+  package init(pages: [Digest] = [], knownEpoch: Epoch) {
     self.pages = pages
     self.knownEpoch = knownEpoch
   }
@@ -27,9 +27,9 @@ public struct Manifest: StatementBody {
   /// asks again for more.
   public let lineage: [EpochChange]
   /// The checkpoint, or nil if the receiver first has to follow more epoch changes.
-  public let certificate: CheckpointCertificate?
+  package let certificate: CheckpointCertificate?
 
-  public init(lineage: [EpochChange], certificate: CheckpointCertificate?) {
+  package init(lineage: [EpochChange], certificate: CheckpointCertificate?) {
     self.lineage = lineage
     self.certificate = certificate
   }
@@ -52,7 +52,7 @@ public struct StateChunk: StatementBody {
   public let query: Digest
   public let pages: [Page]
 
-  public init(query: Digest, pages: [Page]) {
+  package init(query: Digest, pages: [Page]) {
     self.query = query
     self.pages = pages
   }

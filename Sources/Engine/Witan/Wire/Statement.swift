@@ -115,7 +115,7 @@ public struct SignedStatement: Equatable, Sendable {
 
   /// The signature isn't checked.
   @inlinable
-  public init(statement: Statement, signer: ReplicaID, signature: Signature) {
+  package init(statement: Statement, signer: ReplicaID, signature: Signature) {
     self.statement = statement
     self.signer = signer
     self.signature = signature

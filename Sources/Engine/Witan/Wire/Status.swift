@@ -12,24 +12,24 @@ public struct StatusBody: StatementBody {
     case rejoining
   }
 
-  public let standing: Standing
+  package let standing: Standing
   /// Whether it waits for this view to open.
-  public let isChangingView: Bool
+  package let isChangingView: Bool
   /// Its last stable checkpoint.
   public let stable: SequenceNumber
   /// Bits for what the replica already has. In an open view: the accepted blocks of the next 64
   /// sequences. During a view change: the view-changes for this view, by seat modulo 64.
   public let held: UInt64
   /// The first of the successive seats that receive this status.
-  public let firstSeat: UInt32
-  public let probe: Probe
+  package let firstSeat: UInt32
+  package let probe: Probe
   /// The sender's time of day. Only reports of health use it.
   public let time: Timestamp
   /// The first of the members that the sender hasn't heard for a while. They, too, are only for
   /// reports of health.
-  public let unheard: [ReplicaID]
+  package let unheard: [ReplicaID]
 
-  public init(
+  package init(
     isChangingView: Bool, stable: SequenceNumber, held: UInt64, firstSeat: UInt32 = 0,
     probe: Probe = Probe(), standing: Standing = .voting, time: Timestamp = 0,
     unheard: [ReplicaID] = []
@@ -85,15 +85,15 @@ public struct StatusBody: StatementBody {
 }
 
 /// The part of a status that its receiver sends back in a status of its own.
-public struct Probe: Equatable, Sendable {
+package struct Probe: Equatable, Sendable {
   /// Identifies the run of the replica that asks.
-  public let nonce: UInt64
+  package let nonce: UInt64
   /// The time of the question, on the monotonic clock of the replica that asks.
   package let sentAt: Micros
   /// Whether the status only answers a probe, and asks for nothing.
-  public var isAnswer: Bool
+  package var isAnswer: Bool
 
-  public init() { self.init(nonce: 0, sentAt: 0) }
+  package init() { self.init(nonce: 0, sentAt: 0) }
 
   package init(nonce: UInt64, sentAt: Micros, isAnswer: Bool = false) {
     self.nonce = nonce
@@ -104,11 +104,11 @@ public struct Probe: Equatable, Sendable {
 
 /// A decided block with its certificate.
 public struct Decision: StatementBody {
-  public let certificate: CommitCertificate
+  package let certificate: CommitCertificate
   public let block: Block
 
   /// Neither is verified.
-  public init(certificate: CommitCertificate, block: Block) {
+  package init(certificate: CommitCertificate, block: Block) {
     self.certificate = certificate
     self.block = block
   }

@@ -4,7 +4,7 @@ public struct Verified<Value: Sendable>: Sendable {
   /// The signer's seat in the epoch that it names, or nil for a client's message.
   public let seat: Seat?
   /// Whether another replica than the signer delivered it. The signer isn't charged for it then.
-  public internal(set) var isRelayed = false
+  package internal(set) var isRelayed = false
 
   init(checked value: Value, seat: Seat?, by _: borrowing Verifier.Authority) {
     self.value = value

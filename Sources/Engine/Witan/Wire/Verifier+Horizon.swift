@@ -1,7 +1,7 @@
 extension Verifier {
   /// The epochs that a verifier knows. Verifiers of one network with equal horizons always give
   /// equal results.
-  public struct Horizon: Hashable, Sendable {
+  package struct Horizon: Hashable, Sendable {
     let first: Epoch
     let last: Epoch
     let start: Digest

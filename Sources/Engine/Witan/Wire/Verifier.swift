@@ -34,7 +34,7 @@ public struct Verifier: Sendable {
   /// Shared by all copies. Nil for simulated signatures, which are cheap to verify.
   let verifiedVotes: SignatureCache<Statement>?
   /// The epochs that this verifier knows. Stored, because it is read with every message.
-  public private(set) var horizon: Horizon
+  package private(set) var horizon: Horizon
 
   /// With a trusted checkpoint, the verifier knows the members from there on.
   public init(
@@ -54,7 +54,7 @@ public struct Verifier: Sendable {
     horizon = Horizon(of: terms)
   }
 
-  public var latestEpoch: Epoch { terms.last?.epoch ?? 0 }
+  package var latestEpoch: Epoch { terms.last?.epoch ?? 0 }
 
   /// The members of an epoch, if they are known and still kept.
   public func members(of epoch: Epoch) -> Membership? {

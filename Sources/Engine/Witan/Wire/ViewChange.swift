@@ -8,9 +8,9 @@ public struct ViewChangeBody: StatementBody {
   /// All locks of the replica from the checkpoint on, without gaps. Replicas commit in order, so
   /// that these include every block that it committed to, and all earlier ones (see
   /// `Documentation/Reference/Consensus.md`).
-  public let locks: [Lock]
+  package let locks: [Lock]
 
-  public init(stable: CheckpointCertificate?, locks: [Lock]) {
+  package init(stable: CheckpointCertificate?, locks: [Lock]) {
     self.stable = stable
     self.locks = locks
   }
@@ -45,7 +45,7 @@ public struct NewViewBody: StatementBody {
   /// aren't named, because every backup computes the selection.
   public let proposals: [Signature]
 
-  public init(viewChanges: [SignedStatement], proposals: [Signature]) {
+  package init(viewChanges: [SignedStatement], proposals: [Signature]) {
     self.viewChanges = viewChanges
     self.proposals = proposals
   }
@@ -67,31 +67,31 @@ public struct NewViewBody: StatementBody {
 /// separately.
 public struct ViewChangeQuery: StatementBody {
   /// Identifies a view-change for the view.
-  public struct Name: Hashable, Sendable, Canonical {
-    public let signer: ReplicaID
+  package struct Name: Hashable, Sendable, Canonical {
+    package let signer: ReplicaID
     /// The digest of its statement.
-    public let digest: Digest
+    package let digest: Digest
 
-    public init(signer: ReplicaID, digest: Digest) {
+    package init(signer: ReplicaID, digest: Digest) {
       self.signer = signer
       self.digest = digest
     }
 
     static let encodedSize = 4 + Digest.byteCount
 
-    public func encode(to writer: inout ByteWriter) {
+    package func encode(to writer: inout ByteWriter) {
       writer.write(signer)
       writer.write(digest)
     }
 
-    public init(from reader: inout ByteReader) throws(Malformed) {
+    package init(from reader: inout ByteReader) throws(Malformed) {
       try self.init(signer: reader.read(), digest: reader.read())
     }
   }
 
-  public let wanted: [Name]
+  package let wanted: [Name]
 
-  public init(wanted: [Name]) { self.wanted = wanted }
+  package init(wanted: [Name]) { self.wanted = wanted }
 
   public func encode(to writer: inout ByteWriter) { writer.write(wanted) }
 

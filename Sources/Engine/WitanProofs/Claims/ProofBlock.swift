@@ -1,6 +1,9 @@
 import Witan
 
 /// A block on which replicas agree, with the claims that each of them proves before it votes.
+///
+/// It is also a collection of its claims, so that a network of a ``ClaimLog`` takes it as one
+/// transaction. The leader then gives the claims their place in the chain.
 public struct ProofBlock: Equatable, Sendable {
   /// The block as it is proposed, signed and stored.
   public let block: Block
@@ -20,17 +23,28 @@ public struct ProofBlock: Equatable, Sendable {
   }
 
   /// A block of a ``ClaimLog``, with one request of the author for all claims. `chain` is the
-  /// digest of the genesis.
+  /// digest of the genesis. Without an author the request is unsigned, for a client to sign.
   public init(
-    claims: [Claim], author: Signer, height: SequenceNumber = 1, previous: Digest = .zero,
+    claims: [Claim], author: Signer? = nil, height: SequenceNumber = 1, previous: Digest = .zero,
     proposer: ReplicaID = 0, timestamp: Timestamp = 0, chain: Digest = .zero
   ) throws {
-    let request = Request(
-      number: 1, expiry: height, operations: try claims.map { try CBOR.encode($0) }, signer: author,
-      chain: chain)
+    let operations = try claims.map { try CBOR.encode($0) }
+    let request =
+      author.map {
+        Request(number: 1, expiry: height, operations: operations, signer: $0, chain: chain)
+      }
+      ?? Request(
+        client: PublicKey(), number: 1, expiry: height, operations: operations,
+        signature: Signature())
     block = Block(
       height: height, previous: previous, proposer: proposer, timestamp: timestamp, epoch: 0,
       requests: claims.isEmpty ? [] : [request])
     self.claims = claims
   }
+}
+
+extension ProofBlock: RandomAccessCollection {
+  public var startIndex: Int { 0 }
+  public var endIndex: Int { claims.count }
+  public subscript(index: Int) -> Claim { claims[index] }
 }

@@ -36,7 +36,7 @@ public struct BlockExaminer: Sendable {
     return copy
   }
 
-  public func examine(_ claims: [SignedClaim]) -> Examination {
+  package func examine(_ claims: [SignedClaim]) -> Examination {
     if let fault = screen(claims) { return Examination(fault: fault, rulings: []) }
     let rulings = adjudicator.rulings(on: claims.map(\.claim))
     let failed = rulings.firstIndex { !$0.isProved }
@@ -44,16 +44,8 @@ public struct BlockExaminer: Sendable {
     return Examination(fault: fault, rulings: rulings)
   }
 
-  /// Examines a standalone block, including its signature.
-  public func examine(_ block: ClaimBatch) -> Examination {
-    guard block.isSigned(chain: chain, scheme: scheme) else {
-      return Examination(fault: .unsigned, rulings: [])
-    }
-    return examine(block.claims)
-  }
-
   /// Examines requests whose operations contain claims.
-  public func examine(requests: [Request]) -> Examination {
+  package func examine(requests: [Request]) -> Examination {
     do throws(BlockFault) {
       return examine(try claims(of: requests))
     } catch {
@@ -76,7 +68,7 @@ public struct BlockExaminer: Sendable {
     case .claim(let index, .repeated(let other)), .claim(let index, .conflict(let other, _)):
       return (fault, [owners[other], owners[index]])
     case .claim(let index, _): return (fault, [owners[index]])
-    case .tooManyClaims, .blockBudget, .unsigned: return (fault, Array(requests.indices))
+    case .tooManyClaims, .blockBudget: return (fault, Array(requests.indices))
     }
   }
 
@@ -107,7 +99,7 @@ public struct BlockExaminer: Sendable {
 
   /// Checks the rules for a block as a whole: budget, duplicates and conflicting spends.
   public func jointFault(of claims: [SignedClaim]) -> BlockFault? {
-    guard claims.count <= ClaimBatch.claimLimit else { return .tooManyClaims(claims.count) }
+    guard claims.count <= ProofRules.claimLimit else { return .tooManyClaims(claims.count) }
     var seen: [Digest: Int] = [:]
     var spent: [Spend: Int] = [:]
     var budget: UInt64 = 0
@@ -136,19 +128,19 @@ extension Claim {
 }
 
 /// The result of examining a block.
-public struct Examination: Hashable, Sendable {
+package struct Examination: Hashable, Sendable {
   /// The reason why the block is invalid, if it is.
-  public let fault: BlockFault?
+  package let fault: BlockFault?
   /// The rulings in the order of the claims; empty if the solver wasn't needed.
-  public let rulings: [Ruling]
+  package let rulings: [Ruling]
 
   /// The total difficulty of the claims; zero for an invalid block.
-  public var difficulty: UInt64 {
+  package var difficulty: UInt64 {
     fault == nil ? rulings.reduce(0) { $0 &+ $1.difficulty } : 0
   }
 
   /// The result for the consensus core.
-  public var verdict: Verdict {
+  package var verdict: Verdict {
     fault.map { .invalid($0.reason) } ?? .valid
   }
 }
@@ -158,16 +150,14 @@ public enum BlockFault: Error, Hashable, Sendable, CustomStringConvertible {
   case tooManyClaims(Int)
   /// The claims' total budget exceeds the limit.
   case blockBudget(UInt64, limit: UInt64)
-  case unsigned
   /// The claim at this index is invalid.
   case claim(Int, ClaimFault)
 
   public var description: String {
     switch self {
-    case .tooManyClaims(let count): "\(count) claims are too many; at most \(ClaimBatch.claimLimit)"
+    case .tooManyClaims(let count): "\(count) claims are too many; at most \(ProofRules.claimLimit)"
     case .blockBudget(let budget, let limit):
       "its claims ask for \(budget) together; at most \(limit) is allowed"
-    case .unsigned: "its proposer's signature is wrong"
     case .claim(let index, let fault): "claim \(index): \(fault)"
     }
   }
@@ -177,7 +167,6 @@ public enum BlockFault: Error, Hashable, Sendable, CustomStringConvertible {
     switch self {
     case .tooManyClaims: InvalidBlock(code: 16, "it has too many claims")
     case .blockBudget: InvalidBlock(code: 17, "its claims ask for too much together")
-    case .unsigned: InvalidBlock(code: 18, "its proposer's signature is wrong")
     case .claim(_, .malformed): InvalidBlock(code: 19, "a claim can't be read")
     case .claim(_, .unsigned): InvalidBlock(code: 20, "a claim lacks a signature")
     case .claim(_, .budget): InvalidBlock(code: 21, "a claim asks for too much")

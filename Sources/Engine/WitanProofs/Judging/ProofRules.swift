@@ -7,6 +7,9 @@ public struct ProofRules: Hashable, Sendable {
   /// The maximum total budget of a block, which bounds the work that a faulty leader can cause.
   public let blockBudget: UInt64
 
+  /// The number of claims in a block.
+  public static let claimLimit = 4_096
+
   public init(claimBudget: UInt32 = Parameters().claimBudget, blockBudget: UInt64 = 100_000_000) {
     self.claimBudget = claimBudget
     self.blockBudget = blockBudget

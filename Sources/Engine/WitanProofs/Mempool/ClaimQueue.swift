@@ -40,7 +40,7 @@ public struct ClaimQueue: Sendable {
   private struct Draft {
     var bytes: Int
     var budget: UInt64
-    var claims = ClaimBatch.claimLimit
+    var claims = ProofRules.claimLimit
     var spent: Set<Spend> = []
     var requests: [Digest] = []
   }

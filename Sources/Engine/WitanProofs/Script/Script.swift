@@ -13,11 +13,11 @@ public struct Script: Sendable {
   }
 
   /// A `set-info` attribute.
-  public struct Attribute: Hashable, Sendable {
+  package struct Attribute: Hashable, Sendable {
     /// The keyword with its colon.
-    public let keyword: String
+    package let keyword: String
     /// The value as written, including quotes.
-    public let value: String
+    package let value: String
   }
 
   /// A line of the solver's text.
@@ -56,7 +56,7 @@ public struct Script: Sendable {
   /// The script's own `:status`, if it has one.
   public internal(set) var status: Status?
   /// All `set-info` attributes in order.
-  public internal(set) var information: [Attribute] = []
+  package internal(set) var information: [Attribute] = []
   var commands: [Command] = []
   var sorts: [Name: SortPattern] = [:]
   var functions: [Name: Function] = [:]

@@ -5,14 +5,14 @@ import Witan
 /// judge's settings.
 ///
 /// Members may use any library that passes, because nothing depends on equal counts of steps.
-public enum SolverSelfTest {
+package enum SolverSelfTest {
   private static let oldestVersion: [UInt32] = [4, 8, 12]
 
   /// The version of the library in this process, such as `4.8.12`.
-  public static var version: String { text(of: versionParts) }
+  package static var version: String { text(of: versionParts) }
 
   /// The reason why the library in this process must not judge claims, or nil.
-  public static func findFault(asking judge: some Adjudicator = Judge()) -> String? {
+  package static func findFault(asking judge: some Adjudicator = Judge()) -> String? {
     guard !versionParts.lexicographicallyPrecedes(oldestVersion) else {
       return
         "Z3 \(version) has defects that Witan doesn't guard against; use \(text(of: oldestVersion)) or later"

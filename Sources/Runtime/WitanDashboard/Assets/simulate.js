@@ -37,7 +37,7 @@ function moved(text, stop) {
 /** The inputs of a setting. `show` sets them to a value. */
 function control(setting, value, change) {
   const { name, choices, stops, form } = setting
-  const label = capital(name.replaceAll('-', ' ').replace(/\b(l1|p2p|tps|nat|gst)\b/, word => word.toUpperCase()))
+  const label = name == 'faulty' ? 'Byzantine replicas' : capital(name.replaceAll('-', ' ').replace(/\b(l1|p2p|tps|nat|gst)\b/, word => word.toUpperCase()))
   const common = { id: `setting-${name}`, 'aria-describedby': `help-${name}` }
   let input
   if (String(choices) == 'on,off') {
@@ -189,9 +189,10 @@ export default async function (root, query) {
   const layout = h('div.split', {}, h('form'), h('div.page.stack', {}, result, problem, list, compared))
   function choose(name, given) {
     const model = models.find(model => model.name == name) ?? models[0]
-    const values = Object.fromEntries(given.filter(([name]) => model.settings.some(setting => setting.name == name)))
+    const own = given?.filter(([name]) => model.settings.some(setting => setting.name == name))
+    const values = own ? Object.fromEntries(own) : { ...model.presets[0].settings }
     const element = form(models, model, values, start)
-    element.querySelector('.segments').onclick = ({ target }) => target.dataset.model && choose(target.dataset.model, []).querySelector('[aria-pressed=true]').focus()
+    element.querySelector('.segments').onclick = ({ target }) => target.dataset.model && choose(target.dataset.model).querySelector('[aria-pressed=true]').focus()
     layout.firstChild.replaceWith(element)
     return element
   }

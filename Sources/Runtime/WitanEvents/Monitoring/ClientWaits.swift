@@ -2,36 +2,36 @@ import Witan
 
 /// A cluster as its clients experience it: the time from sending a request to its reply, and the
 /// longest time without progress. Each client has one request at a time.
-public struct ClientWaits: Sendable {
+package struct ClientWaits: Sendable {
   /// The requests that were answered or abandoned, in the order of their ends.
-  public private(set) var requests: [(sent: Micros, latency: Micros)] = []
+  package private(set) var requests: [(sent: Micros, latency: Micros)] = []
   private var pending: [Int: Micros] = [:]
   private var longest: Micros = 0
   /// The last decision, or the end of a later time in which no client waited.
   private var stalledSince: Micros = 0
   private var lastEnd: Micros = 0
 
-  public init() {}
+  package init() {}
 
   /// Repetitions of a pending request are ignored.
-  public mutating func recordRequest(of client: Int, at time: Micros) {
+  package mutating func recordRequest(of client: Int, at time: Micros) {
     guard pending[client] == nil else { return }
     if pending.isEmpty, time > lastEnd { recordDecision(at: time) }
     pending[client] = time
   }
 
-  public mutating func recordEnd(of client: Int, at time: Micros) {
+  package mutating func recordEnd(of client: Int, at time: Micros) {
     guard let sent = pending.removeValue(forKey: client) else { return }
     requests.append((sent, time - sent))
     lastEnd = time
   }
 
-  public mutating func recordDecision(at time: Micros) {
+  package mutating func recordDecision(at time: Micros) {
     longest = longestStall(until: time)
     stalledSince = time
   }
 
-  public var latencies: [Micros] { requests.map(\.latency) }
+  package var latencies: [Micros] { requests.map(\.latency) }
 
   /// Includes requests without a reply so far.
   package func longestWait(until now: Micros) -> Micros {
@@ -39,7 +39,7 @@ public struct ClientWaits: Sendable {
   }
 
   /// The longest time in which a client waited and no block was decided.
-  public func longestStall(until now: Micros) -> Micros {
+  package func longestStall(until now: Micros) -> Micros {
     max(longest, (pending.isEmpty ? lastEnd : now) - stalledSince)
   }
 }

@@ -1,14 +1,14 @@
 /// The latest elements of a sequence, up to a limit. Older ones are counted and forgotten.
-public struct History<Element: Sendable>: Sendable {
-  public let limit: Int
+package struct History<Element: Sendable>: Sendable {
+  package let limit: Int
   /// The number of all elements, including forgotten ones.
-  public private(set) var total: UInt64 = 0
+  package private(set) var total: UInt64 = 0
   private var kept: [Element] = []
 
-  public init(limit: Int) { self.limit = Swift.max(1, limit) }
+  package init(limit: Int) { self.limit = Swift.max(1, limit) }
 
   /// Removes old elements in bulk, so that appending takes constant time on average.
-  public mutating func append(_ element: Element) {
+  package mutating func append(_ element: Element) {
     total += 1
     kept.append(element)
     if kept.count >= 2 * limit { kept.removeFirst(kept.count - limit) }
@@ -16,10 +16,10 @@ public struct History<Element: Sendable>: Sendable {
 }
 
 extension History: RandomAccessCollection, MutableCollection {
-  public var startIndex: Int { Swift.max(0, kept.count - limit) }
-  public var endIndex: Int { kept.count }
+  package var startIndex: Int { Swift.max(0, kept.count - limit) }
+  package var endIndex: Int { kept.count }
 
-  public subscript(index: Int) -> Element {
+  package subscript(index: Int) -> Element {
     get { kept[index] }
     set { kept[index] = newValue }
   }

@@ -2,7 +2,7 @@ import Witan
 
 extension Monitor {
   /// All metrics in Prometheus' text format 0.0.4.
-  public var metrics: String {
+  package var metrics: String {
     var metrics = MetricsText()
     writeRounds(to: &metrics)
     metrics.gauge("witan_requests_per_second", "Requests that ran a second, over the last minute.")

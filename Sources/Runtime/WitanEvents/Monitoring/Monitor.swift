@@ -11,43 +11,43 @@ import Witan
 ///
 /// Memory is bounded: histories forget their oldest elements. Reports of replicas that are known
 /// to be Byzantine are ignored, unless they carry a proof.
-public struct Monitor: Sendable {
+package struct Monitor: Sendable {
   /// The kinds of events that a monitor needs.
-  public static let sources: EventKinds = [
+  package static let sources: EventKinds = [
     .machinePresent, .machineStarted, .machineResumed, .machineDied, .machineHalted,
     .mempoolChanged, .faultProved, .evidencePiece, .verdictGiven, .rewardPaid, .slashed,
     .epochEntered, .proposalAccepted, .decided, .decisionSigned, .executed, .claimsProved,
     .leaderSuspected, .messageRefused, .simulationEnd, .misbehaved,
   ]
 
-  public let limits: Limits
-  public private(set) var now: Micros = 0
+  package let limits: Limits
+  package private(set) var now: Micros = 0
   /// Decided blocks.
-  public private(set) var rounds: History<Round>
+  package private(set) var rounds: History<Round>
   /// The number of views that ended with a view change.
-  public private(set) var failures: UInt64 = 0
+  package private(set) var failures: UInt64 = 0
   /// Proved faults, one of each kind and culprit.
-  public private(set) var incidents: History<Incident>
+  package private(set) var incidents: History<Incident>
   /// Validators whose accuracy fell below the floor.
-  public private(set) var alerts: History<Alert>
-  public private(set) var rewards: History<Reward>
-  public private(set) var mempools: [NodeID: Mempool] = [:]
+  package private(set) var alerts: History<Alert>
+  package private(set) var rewards: History<Reward>
+  package private(set) var mempools: [NodeID: Mempool] = [:]
   /// The share of correct verdicts of each validator.
-  public private(set) var accuracy: [ReplicaID: Accuracy] = [:]
-  public private(set) var earnings: [ReplicaID: Earnings] = [:]
+  package private(set) var accuracy: [ReplicaID: Accuracy] = [:]
+  package private(set) var earnings: [ReplicaID: Earnings] = [:]
   /// The number of messages of each replica that no correct replica would send.
-  public private(set) var refusals: [ReplicaID: UInt64] = [:]
+  package private(set) var refusals: [ReplicaID: UInt64] = [:]
   /// Whether each machine is up.
-  public private(set) var machines: [NodeID: Bool] = [:]
-  public private(set) var roster = ReplicaRoster()
+  package private(set) var machines: [NodeID: Bool] = [:]
+  package private(set) var roster = ReplicaRoster()
   /// Totals over all rounds, including forgotten ones.
-  public private(set) var totals = Totals()
+  package private(set) var totals = Totals()
 
-  public struct Totals: Hashable, Sendable {
-    public internal(set) var duration: Micros = 0
-    public internal(set) var requests: UInt64 = 0
-    public internal(set) var claims: UInt64 = 0
-    public internal(set) var difficulty: UInt64 = 0
+  package struct Totals: Hashable, Sendable {
+    package internal(set) var duration: Micros = 0
+    package internal(set) var requests: UInt64 = 0
+    package internal(set) var claims: UInt64 = 0
+    package internal(set) var difficulty: UInt64 = 0
   }
 
   /// The first proposals of blocks that aren't decided yet.
@@ -60,7 +60,7 @@ public struct Monitor: Sendable {
   /// The incident to which pieces of evidence are added.
   private var proving: Int?
 
-  public init(limits: Limits = Limits()) {
+  package init(limits: Limits = Limits()) {
     self.limits = limits
     rounds = History(limit: limits.rounds)
     incidents = History(limit: limits.incidents)
@@ -71,7 +71,7 @@ public struct Monitor: Sendable {
   }
 
   /// Executed requests per second over the last minute, or since the first round in memory.
-  public var requestsPerSecond: Double {
+  package var requestsPerSecond: Double {
     let minute: Micros = .seconds(60)
     let recent = rounds.reversed().prefix { now - $0.decidedAt < minute }
     guard let first = recent.last else { return 0 }
@@ -82,13 +82,13 @@ public struct Monitor: Sendable {
   }
 
   /// The validators whose accuracy is below the floor now.
-  public var inaccurate: [ReplicaID] {
+  package var inaccurate: [ReplicaID] {
     accuracy.filter { $0.value.permille < limits.accuracyFloor }.keys.sorted()
   }
 
   // MARK: Updates
 
-  public mutating func record(_ event: Event) {
+  package mutating func record(_ event: Event) {
     now = max(now, event.time)
     guard Self.sources.contains(event.kind), let content = event.content else { return }
     let node = event.actor

@@ -2,82 +2,82 @@ import Witan
 
 extension Monitor {
   /// Limits of memory, and thresholds of alerts.
-  public struct Limits: Hashable, Sendable {
-    public var rounds = 1_000
-    public var rewards = 10_000
+  package struct Limits: Hashable, Sendable {
+    package var rounds = 1_000
+    package var rewards = 10_000
     /// The number of incidents kept, and of alerts.
-    public var incidents = 1_000
+    package var incidents = 1_000
     /// The number of verdicts over which accuracy is measured, up to 128.
-    public var accuracyWindow = 100
+    package var accuracyWindow = 100
     /// Accuracy below this value raises an alert, in thousandths.
-    public var accuracyFloor: UInt64 = 950
+    package var accuracyFloor: UInt64 = 950
 
-    public init() {}
+    package init() {}
   }
 
   /// A decided block.
-  public struct Round: Hashable, Sendable {
-    public let sequence: SequenceNumber
-    public let view: View
-    public let proposer: ReplicaID
+  package struct Round: Hashable, Sendable {
+    package let sequence: SequenceNumber
+    package let view: View
+    package let proposer: ReplicaID
     /// The time of the first decision.
-    public let decidedAt: Micros
+    package let decidedAt: Micros
     /// The time from the first accepted proposal to the first decision; nil if no proposal was
     /// recorded.
-    public let duration: Micros?
+    package let duration: Micros?
     /// The number of commits in the first certificate.
-    public internal(set) var participants = 0
-    public internal(set) var requests = 0
-    public internal(set) var claims = 0
+    package internal(set) var participants = 0
+    package internal(set) var requests = 0
+    package internal(set) var claims = 0
     /// The total difficulty of its claims.
-    public internal(set) var difficulty: UInt64 = 0
+    package internal(set) var difficulty: UInt64 = 0
     /// The replica whose certificate is counted.
     let reporter: NodeID
     var isExecuted = false
   }
 
-  public struct Reward: Hashable, Sendable {
-    public let time: Micros
-    public let replica: ReplicaID
+  package struct Reward: Hashable, Sendable {
+    package let time: Micros
+    package let replica: ReplicaID
     /// In the smallest units.
-    public let units: UInt64
+    package let units: UInt64
   }
 
   /// A validator whose accuracy fell below the floor.
-  public struct Alert: Hashable, Sendable {
-    public let time: Micros
-    public let replica: ReplicaID
+  package struct Alert: Hashable, Sendable {
+    package let time: Micros
+    package let replica: ReplicaID
     /// The accuracy in thousandths.
-    public let permille: UInt64
+    package let permille: UInt64
   }
 
   /// A proved fault.
-  public struct Incident: Hashable, Sendable {
-    public let time: Micros
+  package struct Incident: Hashable, Sendable {
+    package let time: Micros
     /// The first replica that had the proof.
-    public let witness: NodeID
-    public let conviction: Conviction
-    public var culprit: ReplicaID { conviction.culprit }
-    public var fault: ProvedFault { conviction.fault }
+    package let witness: NodeID
+    package let conviction: Conviction
+    package var culprit: ReplicaID { conviction.culprit }
+    package var fault: ProvedFault { conviction.fault }
     /// The encoded proof, an `Evidence` unless the fault is a false vote; empty if it was too long
     /// to record.
-    public internal(set) var proof: [UInt8] = []
+    package internal(set) var proof: [UInt8] = []
 
     /// A description of the fault that follows the culprit's name.
     package var deed: String { (try? Evidence(decoding: proof))?.words ?? conviction.words }
   }
 
   /// The share of correct verdicts in a sliding window.
-  public struct Accuracy: Hashable, Sendable {
+  package struct Accuracy: Hashable, Sendable {
     private var right: UInt128 = 0
 
-    public init() {}
+    package init() {}
 
     /// The number of verdicts in the window.
-    public private(set) var count = 0
+    package private(set) var count = 0
 
     /// The accuracy in thousandths; 1,000 without verdicts.
-    public var permille: UInt64 {
+    package var permille: UInt64 {
       count == 0 ? 1_000 : UInt64(right.nonzeroBitCount) * 1_000 / UInt64(count)
     }
 
@@ -89,17 +89,17 @@ extension Monitor {
     }
   }
 
-  public struct Mempool: Hashable, Sendable {
-    public let requests: UInt64
+  package struct Mempool: Hashable, Sendable {
+    package let requests: UInt64
     /// The share of its capacity that is in use, in thousandths.
-    public let permille: Int
+    package let permille: Int
   }
 
   /// Amounts are in the smallest units.
-  public struct Earnings: Hashable, Sendable {
-    public internal(set) var earned: UInt64 = 0
-    public internal(set) var slashed: UInt64 = 0
+  package struct Earnings: Hashable, Sendable {
+    package internal(set) var earned: UInt64 = 0
+    package internal(set) var slashed: UInt64 = 0
 
-    public init() {}
+    package init() {}
   }
 }

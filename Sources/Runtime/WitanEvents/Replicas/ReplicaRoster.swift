@@ -2,7 +2,7 @@ import Witan
 
 /// The machines of a cluster with their replicas' names, and which of them are known to be
 /// Byzantine.
-public struct ReplicaRoster: Sendable {
+package struct ReplicaRoster: Sendable {
   struct Entry: Sendable {
     let name: ReplicaID
     var isByzantine: Bool
@@ -10,29 +10,29 @@ public struct ReplicaRoster: Sendable {
 
   private var entries: [NodeID: Entry] = [:]
   /// The number after that of the last machine. Clients are numbered from there.
-  public private(set) var end = 0
+  package private(set) var end = 0
 
-  public init() {}
+  package init() {}
 
-  public var machines: [NodeID] { entries.keys.sorted() }
+  package var machines: [NodeID] { entries.keys.sorted() }
 
   /// Twins count once.
   package var replicaCount: Int { Set(entries.values.map(\.name)).count }
 
-  public var hasByzantineMachines: Bool { entries.values.contains(where: \.isByzantine) }
+  package var hasByzantineMachines: Bool { entries.values.contains(where: \.isByzantine) }
 
-  public func isByzantine(_ node: NodeID) -> Bool { entries[node]?.isByzantine == true }
+  package func isByzantine(_ node: NodeID) -> Bool { entries[node]?.isByzantine == true }
 
   package func name(of node: NodeID) -> ReplicaID? { entries[node]?.name }
 
   /// A replica's name, with a prime for the second machine of twins, or a client's number.
-  public func label(of node: NodeID) -> String {
+  package func label(of node: NodeID) -> String {
     if let name = entries[node]?.name { return name == node.replica ? "\(name)" : "\(name)′" }
     let number = Int(node.rawValue)
     return node == .noNode || number < end ? "c?" : "c\(number - end)"
   }
 
-  public mutating func record(_ event: Event) {
+  package mutating func record(_ event: Event) {
     guard event.kind == .misbehaved || event.kind == .machinePresent else { return }
     switch event.content {
     case .misbehaved(.isCorrupted): entries[event.actor]?.isByzantine = true

@@ -3,7 +3,7 @@ import WitanText
 
 extension Node {
   /// Reads this node's latest executed state, which may be behind that of others. All tables can be
-  /// read.
+  /// read. Pass the state's `eventCursor` to ``events(after:)`` to follow all that happens next.
   ///
   /// `body` sees one state however long it takes, and doesn't delay the node. The call waits while
   /// the node starts or repairs its state, and throws once it has stopped.
@@ -71,6 +71,8 @@ extension Node {
   /// All events after a cursor, as soon as this node has their state certified.
   public func events(after cursor: EventCursor) -> EventFeed<App.Event> {
     EventFeed(after: cursor) { [self] cursor in
+      // It begins before the read, so that no checkpoint is missed.
+      var checkpoints = published.checkpoints.stream(buffering: 1).makeAsyncIterator()
       if let state = try await retainedState(isCertified: true), state.block >= cursor.block,
         let batch: EventBatch<App.Event> = try state.read({ _ in
           try state.map.events(after: cursor) { _ in true }
@@ -79,21 +81,14 @@ extension Node {
       {
         return batch
       }
-      try await Task.sleep(for: .milliseconds(100))
+      await checkpoints.next()
+      try Task.checkCancellation()
       return nil
     }
   }
 
   private func retainedState(isCertified: Bool) async throws -> RetainedState? {
-    let (states, continuation) = AsyncStream<RetainedState?>.makeStream()
-    enqueue {
-      continuation.yield(RetainedState(of: &$0, isCertified: isCertified, in: self))
-    } orElse: {
-      continuation.finish()
-    }
-    for await state in states { return state }
-    try Task.checkCancellation()
-    throw Diagnostic("the node has stopped", remedy: "create another one")
+    try await withHost { RetainedState(of: &$0, isCertified: isCertified, in: self) }
   }
 }
 

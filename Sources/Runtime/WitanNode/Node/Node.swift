@@ -1,3 +1,4 @@
+import Synchronization
 import Witan
 import WitanText
 
@@ -15,9 +16,14 @@ public final class Node<App: ReplicatedApplication>: Sendable {
   /// A request may arrive twice: from its client, and in a block.
   private let verified = VerificationCache(capacity: 1 << 16)
   private let mailbox = Mailbox()
-  private let published = PublishedState()
+  let published = PublishedState()
   private let inspections = Inspections()
   private let watch: ExecutionWatch
+  /// Nil unless the configuration has a transport of its own.
+  let tunnel: ClientTunnel?
+  /// The error with which the node has ended. Calls that wait for the node throw it, too.
+  private let failure = Mutex<(any Error)?>(nil)
+  let clients = Mutex(Clients())
 
   /// Has no side effects. Throws if the configuration can't work, or the genesis is of another
   /// application.
@@ -45,6 +51,7 @@ public final class Node<App: ReplicatedApplication>: Sendable {
     self.application = watched
     self.configuration = configuration
     self.identity = identity
+    tunnel = configuration.transport.map { ClientTunnel(over: $0, of: identity) }
   }
 
   /// Runs the node until the task is cancelled. Then it finishes what it is writing, closes its
@@ -73,6 +80,8 @@ public final class Node<App: ReplicatedApplication>: Sendable {
     let outcome = ConditionLock<Result<Void, any Error>?>(nil)
     try SystemThread(named: "witan-replica", stackBytes: ReplicaLoop.stackBytes) { [self] in
       let result = Result { try serve() }
+      if case .failure(let error) = result { failure.withLock { $0 = error } }
+      inspections.close()
       outcome.enter { $0 = result }
     }.detach()
     while true {
@@ -93,7 +102,7 @@ public final class Node<App: ReplicatedApplication>: Sendable {
     defer {
       configuration.storage.close()
       published.finish()
-      inspections.close()
+      clients.withLock { $0 = Clients() }
     }
     let records = try openJournal()
     if records == nil {
@@ -112,7 +121,7 @@ public final class Node<App: ReplicatedApplication>: Sendable {
       hasLostVotes: records == nil,
       nonce: .random(in: 0 ... .max), pages: worker.pages, at: SystemClock.now,
       application: application)
-    let transport = try configuration.makeTransport()
+    let transport = try tunnel ?? configuration.makeTransport()
     let mailbox = mailbox
     let address = try transport.start { mailbox.append($0) }
     defer { transport.stop() }
@@ -203,6 +212,22 @@ public final class Node<App: ReplicatedApplication>: Sendable {
   ) {
     inspections.append((body, cancel))
     mailbox.append(.wake)
+  }
+
+  /// Runs `body` on the replica's thread, once the node has started.
+  func withHost<Value: Sendable>(_ body: @escaping @Sendable (inout Host) -> Value) async throws
+    -> Value
+  {
+    let (values, continuation) = AsyncStream<Value>.makeStream()
+    enqueue {
+      continuation.yield(body(&$0))
+    } orElse: {
+      continuation.finish()
+    }
+    for await value in values { return value }
+    try Task.checkCancellation()
+    throw failure.withLock { $0 }
+      ?? Diagnostic("the node has stopped", remedy: "create another one")
   }
 
   /// Passes a request to this replica and to all others, as its client would.

@@ -115,6 +115,8 @@ extension NodeStatus {
 final class PublishedState: Sendable {
   private let state = Mutex((status: NodeStatus(), hasRun: false))
   let reports = Broadcast<Report>()
+  /// Tells that the node has another certified state to offer.
+  let checkpoints = Broadcast<Void>()
 
   var status: NodeStatus { state.withLock { $0.status } }
 
@@ -133,6 +135,7 @@ final class PublishedState: Sendable {
   func finish() {
     update { $0.isRunning = false }
     reports.finish()
+    checkpoints.finish()
   }
 }
 

@@ -51,8 +51,10 @@ final class ReplicaLoop {
   private var admission: Admission
   /// The time from which the health of the network is calculated again.
   private var healthDue: Micros = 0
+  /// The block of the certified state that readers can get.
+  private var certified: SequenceNumber?
   /// The frames that the host has dropped in this turn.
-  private var dropped: [(source: Inbox<[UInt8]>.Source, bytes: Int)] = []
+  private var dropped: [(source: FrameSource, bytes: Int)] = []
 
   private static let clock: @Sendable () -> Duration = { Duration(SystemClock.uptime) }
 
@@ -238,6 +240,9 @@ final class ReplicaLoop {
       status.alarmProblem = host.hosted.latest.alarmProblem
       status.isFollower = replica.isFollower
       status.metrics = metrics
+    }
+    if exchange(&certified, with: replica.servableSequence) != certified {
+      published.checkpoints.send(())
     }
     assessHealth()
   }

@@ -179,7 +179,7 @@ public final class DataFolder: NodeStorage {
     }
   }
 
-  /// Passes on the records that an ``/Witan/Audit`` needs, from the archive and the journal. The
+  /// Passes on the records that an `Audit` needs, from the archive and the journal. The
   /// node may be running. Returns the problems of damaged files, which are read up to the damage.
   public func readAuditRecords(_ take: (Journal.Record) -> Void) throws -> [Diagnostic] {
     try (archiveParts().map(\.path) + [file("journal")]).compactMap { name in

@@ -237,7 +237,7 @@ final class Exchange: @unchecked Sendable {
   }
 
   /// Reads less from a member or a client's machine, because a frame of this size was dropped.
-  func slowDown(_ source: Inbox<[UInt8]>.Source, after bytes: Int) {
+  func slowDown(_ source: FrameSource, after bytes: Int) {
     switch source {
     case .replica(let id): members.slowDown(id, after: bytes)
     case .client(let number):

@@ -73,7 +73,7 @@ public final class TCPTransport: Transport {
     loop.submit { exchange.limitFrames(to: limits) }
   }
 
-  public func slowDown(after dropped: [(source: Inbox<[UInt8]>.Source, bytes: Int)]) {
+  public func slowDown(after dropped: [(source: FrameSource, bytes: Int)]) {
     let exchange = exchange
     loop.submit { for frame in dropped { exchange.slowDown(frame.source, after: frame.bytes) } }
   }

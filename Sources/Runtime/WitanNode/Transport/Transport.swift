@@ -1,7 +1,7 @@
 import Witan
 
 /// Carries frames between a node, other replicas and clients. Frames may be lost, repeated and
-/// reordered. ``TCPTransport`` is the usual one.
+/// reordered. ``TCPTransport`` is the usual one. Its methods may be called on any thread.
 public protocol Transport: Sendable {
   /// Begins to deliver events, on any thread. Returns the address for other nodes and clients.
   func start(_ deliver: @escaping @Sendable ([TransportEvent]) -> Void) throws -> Address
@@ -25,7 +25,7 @@ public protocol Transport: Sendable {
 
   /// Reports frames for which the node had no room. Reading more of them would be wasted work. Does
   /// nothing by default.
-  func slowDown(after dropped: [(source: Inbox<[UInt8]>.Source, bytes: Int)])
+  func slowDown(after dropped: [(source: FrameSource, bytes: Int)])
 
   /// Closes all connections.
   func stop()
@@ -34,7 +34,7 @@ public protocol Transport: Sendable {
 extension Transport {
   public func admit(followers: [Member]) {}
   public func limitFrames(to limits: FrameLimits) {}
-  public func slowDown(after dropped: [(source: Inbox<[UInt8]>.Source, bytes: Int)]) {}
+  public func slowDown(after dropped: [(source: FrameSource, bytes: Int)]) {}
 }
 
 /// A frame with its receiver.

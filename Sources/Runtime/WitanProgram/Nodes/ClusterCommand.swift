@@ -13,6 +13,14 @@ struct ClusterCommand<Network: NetworkOptions>: Sendable {
   var network = Network()
   var adversary: NodeAdversary?
 
+  private static var furtherParameters: [Parameter<Self>] {
+    let adversary: Parameter<Self> = .option(
+      "adversary", \.adversary, .oneOf(placeholder: "NAME"),
+      "have the last node misbehave in this way")
+    return (Network.hasAdversaries ? [adversary] : [])
+      + Network.clusterParameters.map { $0.lifted(into: \.network) }
+  }
+
   static var command: Command {
     Command(
       "cluster", .run, "run several nodes on this machine",
@@ -29,10 +37,7 @@ struct ClusterCommand<Network: NetworkOptions>: Sendable {
           "http-base", \.httpBase, .integer(1...65_000),
           "port of the first node's JSON-RPC, metrics and dashboard (default: --port plus 1000)"),
         .repeatable("set", \.settings, .setting, "a parameter of a new network"),
-        .option(
-          "adversary", \.adversary, .oneOf(placeholder: "NAME"),
-          "have the last node misbehave in this way"),
-      ] + Network.clusterParameters.map { $0.lifted(into: \.network) },
+      ] + furtherParameters,
       examples: [
         Example("witan cluster --data net", "runs four nodes until Ctrl-C"),
         Example(

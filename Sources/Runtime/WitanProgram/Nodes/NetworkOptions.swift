@@ -9,6 +9,9 @@ package protocol NetworkOptions: Sendable {
   /// The further options of `network create`, and of `cluster`.
   static var genesisParameters: [Parameter<Self>] { get }
   static var clusterParameters: [Parameter<Self>] { get }
+  /// Whether nodes have the option `--adversary`. It signs conflicting votes with a member's real
+  /// key, so no application's own program has it.
+  static var hasAdversaries: Bool { get }
 
   init()
 
@@ -30,6 +33,7 @@ package protocol NetworkOptions: Sendable {
 
 extension NetworkOptions {
   package static var clusterParameters: [Parameter<Self>] { [] }
+  package static var hasAdversaries: Bool { false }
 
   package func check(_ cluster: ClusterFolder?) {}
 
@@ -47,7 +51,8 @@ extension NetworkOptions {
     [
       KeygenCommand.command,
       NetworkCommand.command(of: applications, creatingWith: GenesisCommand<Self>.command),
-      NodeCommand.command(of: applications), ClusterCommand<Self>.command,
+      NodeCommand.command(of: applications, hasAdversaries: hasAdversaries),
+      ClusterCommand<Self>.command,
       ClientCommand.command(of: applications, adding: own, theorem: theorem),
     ]
   }

@@ -64,7 +64,9 @@ package enum NodeCommand {
         "its cost per second and machine; a call costs at least 50 (default: 10000)"),
     ] + ServiceOptions.parameters(default: "none").map { $0.lifted(into: \.service) }
 
-  package static func command(of applications: [any NodeApplication.Type]) -> Command {
+  package static func command(
+    of applications: [any NodeApplication.Type], hasAdversaries: Bool = false
+  ) -> Command {
     Command(
       "node", .run, "set up, run and check a replica on this machine",
       examples: [
@@ -72,7 +74,8 @@ package enum NodeCommand {
         Example("witan node run --config config", "runs a node"),
       ],
       subcommands: [
-        initialise, serve(of: applications), DoctorCommand.command, RecoveryCommands.inspect,
+        initialise, serve(of: applications, adding: hasAdversaries ? [adversary] : []),
+        DoctorCommand.command, RecoveryCommands.inspect,
         RecoveryCommands.backup,
         RecoveryCommands.recover(of: applications),
       ])
@@ -99,7 +102,13 @@ package enum NodeCommand {
     return .success
   }
 
-  private static func serve(of applications: [any NodeApplication.Type]) -> Command {
+  private static let adversary: Parameter<Options> = .option(
+    "adversary", \.adversary, .oneOf(placeholder: "NAME"),
+    "misbehave in this way, to test the other nodes")
+
+  private static func serve(
+    of applications: [any NodeApplication.Type], adding others: [Parameter<Options>]
+  ) -> Command {
     Command(
       "run", .run, "run a replica until it is interrupted",
       discussion: [
@@ -111,11 +120,8 @@ package enum NodeCommand {
       options: Options(),
       parameters: parameters + [
         config,
-        .option(
-          "adversary", \.adversary, .oneOf(placeholder: "NAME"),
-          "misbehave in this way, to test the other nodes"),
         .flag("print-config", \.printsConfig, "print the settings and their sources, and exit"),
-      ],
+      ] + others,
       examples: [
         Example("witan node run --config config", "runs a node of a cluster"),
         Example(

@@ -3,7 +3,7 @@ import Witan
 /// An event of a node's or client's connections.
 public enum TransportEvent: Sendable {
   /// A frame, with the replica or connection that was authenticated as its source.
-  case frame([UInt8], from: Inbox<[UInt8]>.Source)
+  case frame([UInt8], from: FrameSource)
   /// A client has connected from the machine with this number. All clients of a machine share its
   /// account.
   case clientJoined(UInt64, machine: UInt64)

@@ -5,7 +5,7 @@ import WitanSimulation
 /// A property that a scenario has or lacks. Each is switched on or off for a whole scenario (*Swarm
 /// testing*, ISSTA '12): a bit of everything hides faults that need much of one feature and nothing
 /// of another.
-public enum Feature: String, CaseIterable, Sendable {
+package enum Feature: String, CaseIterable, Sendable {
   /// More than four replicas.
   case manyReplicas = "many-replicas"
   /// Different voting powers.
@@ -201,7 +201,7 @@ public enum Feature: String, CaseIterable, Sendable {
 }
 
 extension Scenario {
-  public var features: [Feature] { Feature.allCases.filter(has) }
+  package var features: [Feature] { Feature.allCases.filter(has) }
 
   /// The names of its adversaries, each once, in the library's order.
   public var cast: [String] {

@@ -10,20 +10,20 @@ import WitanText
 /// let space = try ScenarioSpace(replicas: 10, faulty: 3, loss: 0...0.2)
 /// let trial = try Trial(of: space.scenario(seed: 7))
 /// ```
-public struct ScenarioSpace: Hashable, Sendable {
-  public let profile: Profile
+package struct ScenarioSpace: Hashable, Sendable {
+  package let profile: Profile
   /// The number of members at the start.
-  public private(set) var replicas: Int?
+  package private(set) var replicas: Int?
   /// The number of those that are Byzantine. All members then have the same voting power at the
   /// start.
-  public private(set) var faulty: Int?
+  package private(set) var faulty: Int?
   /// The probability that a message is lost.
-  public private(set) var loss: ClosedRange<Double>?
+  package private(set) var loss: ClosedRange<Double>?
 
-  public init(profile: Profile) { self.profile = profile }
+  package init(profile: Profile) { self.profile = profile }
 
   /// Throws if no scenario meets the constraints.
-  public init(
+  package init(
     _ profile: Profile = .default, replicas: Int? = nil, faulty: Int? = nil,
     loss: ClosedRange<Double>? = nil
   ) throws(Diagnostic) {
@@ -54,7 +54,7 @@ public struct ScenarioSpace: Hashable, Sendable {
 
   /// The scenario with a seed. It runs one of the catalogue's applications, and may use its
   /// adversaries.
-  public func scenario(seed: UInt64, in catalogue: Catalogue = Catalogue()) -> Scenario {
+  package func scenario(seed: UInt64, in catalogue: Catalogue = Catalogue()) -> Scenario {
     var draw = Draw(seed: seed)
     return Scenario(drawing: &draw, from: self, in: catalogue)
   }

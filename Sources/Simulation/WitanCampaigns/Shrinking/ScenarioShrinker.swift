@@ -12,18 +12,18 @@ import WitanSimulation
 /// A scenario within the fault bound never shrinks to one beyond it, where anything may fail.
 ///
 /// Shrinking is deterministic: the same scenario and budget always give the same result.
-public struct ScenarioShrinker {
+package struct ScenarioShrinker {
   /// The kind of violation to preserve.
-  public let kind: Violation.Kind
+  package let kind: Violation.Kind
   /// The simplest failing scenario so far.
-  public private(set) var best: Scenario
+  package private(set) var best: Scenario
   /// The number of scenarios run.
-  public private(set) var attempts = 0
+  package private(set) var attempts = 0
   /// The maximum number of scenarios to run. A long run counts once for each 100,000 events,
   /// because a stalled cluster can take a hundred times as long to judge as a healthy one.
-  public let budget: Int
+  package let budget: Int
   /// Whether no simpler candidate was left.
-  public private(set) var isFinished = false
+  package private(set) var isFinished = false
 
   private static let eventsPerRun: UInt64 = 100_000
 
@@ -35,7 +35,7 @@ public struct ScenarioShrinker {
 
   /// Creates a shrinker for a scenario with this kind of violation. `onAttempt` receives the number
   /// of scenarios run and the best so far.
-  public init(
+  package init(
     _ scenario: Scenario, kind: Violation.Kind, budget: Int = 2_000,
     onAttempt: @escaping (Int, Scenario) -> Void = { _, _ in }
   ) {
@@ -66,7 +66,7 @@ public struct ScenarioShrinker {
   }
 
   /// Shrinks until no simpler candidate fails, or the budget is spent.
-  public mutating func shrink() {
+  package mutating func shrink() {
     var before: Scenario
     repeat {
       before = best

@@ -50,6 +50,15 @@ public final class EventReader {
     return events
   }
 
+  /// The same for a file that is being written. While its writer has it locked, there are no events
+  /// yet.
+  package func nextUnlessBusy() throws(Diagnostic) -> [Event] {
+    do { return try next() } catch {
+      guard table.wasBusy, error.cause == .environment else { throw error }
+      return []
+    }
+  }
+
   private func nextBatch() throws(Diagnostic) -> [Event] {
     do throws(Diagnostic) {
       while try hasMore() {

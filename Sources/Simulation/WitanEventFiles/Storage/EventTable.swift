@@ -12,6 +12,9 @@ package final class EventTable {
 
   private let database: SQLite
 
+  /// Whether the last error came from waiting too long for the writer.
+  var wasBusy: Bool { database.wasBusy }
+
   package init(_ path: String) throws(Diagnostic) {
     guard try EventSchema.isFormat(of: path) else {
       throw Diagnostic(

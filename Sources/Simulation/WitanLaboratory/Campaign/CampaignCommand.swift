@@ -18,6 +18,7 @@ package enum CampaignCommand {
     var folder: String?
     /// The budget for shrinking a failure, in runs.
     var shrinking = 2_000
+    var hasDetails = false
     var isDry = false
     var isFree = false
     /// The goal of a search.
@@ -58,6 +59,7 @@ package enum CampaignCommand {
       "profile", \.profile, .oneOf(placeholder: "NAME"),
       "focus of the scenarios: \(Profile.allCases.map(\.rawValue).listed(by: "or"))"),
     .option("out", \.out, .file, "journal of the results; the same call resumes from it"),
+    .flag("details", \.hasDetails, "also print what the scenarios contained and reached"),
     .flag("dry-run", \.isDry, "print the scenarios without running them"),
   ]
 
@@ -74,7 +76,9 @@ package enum CampaignCommand {
       ],
       options: Options(), parameters: shared + own,
       examples: [
-        Example("witan campaign --count 10000", "runs 10,000 scenarios and prints their coverage"),
+        Example(
+          "witan campaign --count 10000 --details",
+          "runs 10,000 scenarios and prints their coverage"),
         Example(
           "witan campaign --replicas 10 --faulty 3 --loss 0..0.2 --count 100",
           "attacks one size of cluster"),

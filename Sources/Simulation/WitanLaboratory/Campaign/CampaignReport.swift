@@ -31,10 +31,12 @@ struct CampaignReport {
 
   private var isSharp: Bool { !summary.forked.isEmpty && missed.isEmpty }
 
-  func print(to output: Output) {
+  func print(to output: Output, withDetails: Bool = false) {
     printFailures(to: output)
-    output.table(coverage)
-    output.line()
+    if withDetails {
+      output.table(coverage)
+      output.line()
+    }
     output.table(verdict.table)
     output.record(summary.json(wallSeconds: wallSeconds))
   }

@@ -37,7 +37,7 @@ struct CampaignRun {
     try shrink(&summary, journal)
     let report = CampaignReport(
       summary: summary, files: save(summary), wallSeconds: isResumed ? nil : wall)
-    report.print(to: output)
+    report.print(to: output, withDetails: options.hasDetails)
     try output.save(despite: report.exitCode) { if let loss = journal?.loss { throw loss } }
     return report.exitCode
   }

@@ -118,7 +118,7 @@ package final class LabRun: Sendable {
       let isOver = process == nil || process?.exitCode != nil
       if let process, !isOver { try checkSize(of: process) }
       reader = reader ?? (try? EventReader(path: events))
-      let batch = try reader?.next() ?? []
+      let batch = try (isOver ? reader?.next() : reader?.nextUnlessBusy()) ?? []
       if !batch.isEmpty {
         add(batch)
       } else if isOver {

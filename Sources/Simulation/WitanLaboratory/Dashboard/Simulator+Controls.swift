@@ -8,9 +8,12 @@ extension Simulator {
   private var offered: [Parameter<Options>] {
     let offered = parameters.filter {
       $0.syntax.takesValue && $0.syntax.candidates != .files && $0.syntax.name != "preset"
+        && !hiddenSettings.contains($0.syntax.name)
     }
     let isGeneral = { (parameter: Parameter<Options>) in parameter.syntax.group == "Options" }
-    return offered.filter { !isGeneral($0) } + offered.filter(isGeneral)
+    let main = mainSettings.compactMap { name in offered.first { $0.syntax.name == name } }
+    let others = offered.filter { !mainSettings.contains($0.syntax.name) }
+    return main + others.filter { !isGeneral($0) } + others.filter(isGeneral)
   }
 
   /// The run for an object of settings. A repeatable setting has its values between spaces.
@@ -52,10 +55,11 @@ extension Simulator {
       var options = initial
       return (try? parameter.apply(&options, text)) != nil
     }
+    let group = syntax.group == "Options" ? "Faults" : syntax.group
     let choices = syntax.candidates.words.map(\.word).filter { $0 != "list" }
     return [
       "name": .string(syntax.name),
-      "group": .string(syntax.group == "Options" ? "Faults" : syntax.group),
+      "group": .string(mainSettings.contains(syntax.name) ? "Main settings" : group),
       "help": .string(syntax.help), "form": .string(syntax.placeholder),
       "default": .string(usual ?? ""), "choices": .strings(choices),
       "stops": .strings(syntax.name == "seed" ? [] : stops),

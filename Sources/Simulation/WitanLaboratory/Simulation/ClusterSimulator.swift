@@ -14,8 +14,16 @@ struct ClusterSimulator: Simulator {
     "Four replicas": [:],
     "Leader crashes": ["crash": "0@1s..4s", "blocks": "40"],
     "Lossy links": ["replicas": "7", "loss": "0.1", "blocks": "40"],
+    "Partition": ["partition": "1s..3s:0,1|2,3", "blocks": "40"],
     "Equivocating leader": ["adversary": "equivocating-leader"],
     "Fork": ["faulty": "2", "adversary": "equivocating-leader"],
+  ]
+  let mainSettings = ["replicas", "faulty", "adversary", "latency", "loss", "partition", "crash"]
+  /// Only tests of the engine need these.
+  let hiddenSettings = [
+    "reserve", "exclusive", "start", "delivery", "save-time", "query-time", "undecided",
+    "administrators", "approvers", "large-values", "sustain", "epoch", "budget", "digest-threshold",
+    "run-threshold", "horizon", "sessions", "first-height", "first-view", "first-time",
   ]
   let initial = SimulateOptions()
   var parameters: [Parameter<SimulateOptions>] { SimulateOptions.parameters(in: laboratory) }

@@ -12,6 +12,7 @@ package enum ReplayCommand {
     var instant: Micros?
     var replica: Int?
     var follows = false
+    var hasDetails = false
     var end: Micros?
     var events: String?
   }
@@ -28,6 +29,7 @@ package enum ReplayCommand {
         .option("at", \.instant, .duration(), "instant to show, like 2.5s; default: the end"),
         .option("replica", \.replica, .integer(0...100_000), "replica to show; default: all"),
         .flag("follow", \.follows, "print the events after that instant"),
+        .flag("details", \.hasDetails, "also print the numbers of messages, and the stakes"),
         .option("until", \.end, .duration(), "end of --follow"),
         .option(
           "events", \.events, .file,
@@ -60,7 +62,8 @@ package enum ReplayCommand {
         for line in scenario.story { output.line(output.paint(line.harmless, .faint)) }
         if !scenario.story.isEmpty { output.line() }
         return try RunReporter(
-          scenario: scenario, traces: options.follows, events: options.events,
+          scenario: scenario, traces: options.follows, hasDetails: options.hasDetails,
+          events: options.events,
           command: "witan replay \(file.shellWord)", output: output, laboratory: laboratory
         ).complete(&run)
       }

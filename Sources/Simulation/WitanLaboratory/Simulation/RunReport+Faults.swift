@@ -48,7 +48,7 @@ extension RunReport {
     output.line(output.paint("Violations:", .strong))
     let limit = 12
     for violation in judgement.violations.prefix(limit) {
-      output.line("  \(run.text(of: violation))")
+      output.line("  \(run.cluster.text(of: violation))")
     }
     let hidden = judgement.violations.count - limit
     if hidden > 0 { output.line("  and \(hidden) more") }

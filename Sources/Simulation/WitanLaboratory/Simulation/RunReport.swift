@@ -31,14 +31,16 @@ struct RunReport {
     ]
   }
 
-  func print(to output: Output) {
+  func print(to output: Output, withDetails: Bool) {
     output.headline(run.headline(for: findings, in: scenario))
     let faulty = run.culprits.map(facts)
     output.table(facts.table)
     printReasons(to: output)
-    output.line()
-    output.table(messages)
-    if let rewards {
+    if withDetails {
+      output.line()
+      output.table(messages)
+    }
+    if withDetails, let rewards {
       output.line()
       if !judgement.isSafe { output.line("The ledger of the correct replica that executed most:") }
       output.table(TextTable(records: rewards))

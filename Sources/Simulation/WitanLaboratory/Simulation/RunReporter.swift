@@ -11,6 +11,7 @@ struct RunReporter {
   let scenario: Scenario
   /// Whether to print every event.
   let traces: Bool
+  var hasDetails = false
   /// The file for all events.
   var events: String?
   /// The command that repeats the run.
@@ -50,7 +51,7 @@ struct RunReporter {
       isInterrupted: outcome.decidedAt == nil && output.isInterrupted(),
       rewards: laboratory.application.rewards(run))
     let recording = Result { try recorder?.finish(run, report) }
-    report.print(to: output)
+    report.print(to: output, withDetails: hasDetails)
     if let decidedAt = outcome.decidedAt,
       let idle = scenario.faults.first(where: { $0.begins >= decidedAt })?.description
         ?? scenario.adversaries.first(where: { $0.corruptedAt > decidedAt })?.description
@@ -73,7 +74,7 @@ struct BlockLog {
   private var count: UInt64 = 0
   private var view: View?
   /// The last omitted blocks, which are printed when the series ends.
-  private var folded: [Run.DecidedBlock] = []
+  private var folded: [DecidedBlock] = []
   private var foldedCount = 0
 
   /// The number of blocks printed at the beginning, and at the end of a series.
@@ -87,7 +88,7 @@ struct BlockLog {
     progress = output.progress("deciding")
   }
 
-  mutating func record(_ block: Run.DecidedBlock) {
+  mutating func record(_ block: DecidedBlock) {
     count += 1
     guard isShown else { return }
     let isNew = view != block.view
@@ -126,7 +127,7 @@ struct BlockLog {
     foldedCount = 0
   }
 
-  private func print(_ block: Run.DecidedBlock) {
+  private func print(_ block: DecidedBlock) {
     let sequence = "#\(block.sequence)".padded(to: 6, .right)
     let time = Human.decimal(Double(block.time.rawValue) / 1e6, places: 3).padded(to: 9, .right)
     output.line(

@@ -49,7 +49,8 @@ package enum SimulateCommand {
       }
       if let path = options.savedScenario { try TextFile.write(scenario.fileText, to: path) }
       return try RunReporter(
-        scenario: scenario, traces: options.traces, events: options.events,
+        scenario: scenario, traces: options.traces, hasDetails: options.hasDetails,
+        events: options.events,
         command: options.command,
         output: output, laboratory: laboratory
       ).complete(&run)

@@ -27,6 +27,7 @@ struct SimulateOptions: Sendable {
   var savedScenario: String?
   var events: String?
   var traces = false
+  var hasDetails = false
   var isFree = false
 
   /// The command that repeats the run.
@@ -60,7 +61,7 @@ struct SimulateOptions: Sendable {
         "number of Byzantine replicas; default: one for each --adversary"),
       .option(
         "adversary", \.adversaries, .adversaries,
-        "behaviour of the Byzantine replicas, in turns; --faulty alone makes them silent; \"list\" explains all"
+        "behaviour of the Byzantine replicas, in turns, by default silent; \"list\" explains all"
       ),
       .repeatable(
         "partition", \.partitions, .partition,
@@ -72,6 +73,7 @@ struct SimulateOptions: Sendable {
       .option("save-scenario", \.savedScenario, .file, "write the scenario to this file"),
       .option("events", \.events, .file, "record all events in this .sqlite, .jsonl or .csv"),
       .flag("free", \.isFree, "remove the scenario's costs: work takes no virtual time"),
+      .flag("details", \.hasDetails, "also print the numbers of messages, and the stakes"),
       .flag("trace", \.traces, "print every event, except repetitions"),
     ]
 
@@ -81,7 +83,8 @@ struct SimulateOptions: Sendable {
     syntax.placeholder = "auto|" + syntax.placeholder
     syntax.candidates = .words(
       [Candidate("auto")] + ClaimJudge.allCases.map { Candidate($0.rawValue) })
-    syntax.help += "; auto takes that of --scenario, or else Z3 if it needs only seconds"
+    syntax.help +=
+      "; auto uses Z3 for small runs and the model for large ones, unless a scenario file chooses"
     return Parameter(syntax: syntax, defaultText: { _ in "auto" }) {
       (options, text) throws(Diagnostic) in
       if text != "auto" { try given.apply(&options, text) }

@@ -4,7 +4,7 @@ import WitanDraw
 /// An adversary's view of the cluster, and the actions it takes.
 public struct AdversaryContext: Sendable {
   /// An action of an adversary.
-  public enum Act: Sendable {
+  package enum Act: Sendable {
     /// Sends a message after a delay.
     case send(Message, to: Audience, after: Micros)
     /// Sends a client's request after a delay.
@@ -66,11 +66,11 @@ public struct AdversaryContext: Sendable {
   /// The adversary's own random choices.
   public var draw: Draw
   /// The keys and messages that the coalition shares.
-  public var coalition: Coalition
+  package var coalition: Coalition
   /// Replies or answers that the client gets before the one that is being replaced.
   var earlyResponses: [Packet.Content] = []
   /// The actions taken so far.
-  public internal(set) var acts: [Act] = []
+  package internal(set) var acts: [Act] = []
 
   /// The machine isn't changed. It is `inout` since the compiler would copy it otherwise.
   init(
@@ -199,12 +199,12 @@ public struct AdversaryContext: Sendable {
 }
 
 /// Adversaries that share their keys and the messages they see.
-public struct Coalition: Sendable {
+package struct Coalition: Sendable {
   /// The epoch, view and sequence number of a proposal.
-  public struct Position: Hashable, Sendable {
-    public let epoch: Epoch
-    public let view: View
-    public internal(set) var sequence: SequenceNumber
+  package struct Position: Hashable, Sendable {
+    package let epoch: Epoch
+    package let view: View
+    package internal(set) var sequence: SequenceNumber
 
     init(_ statement: Statement) {
       epoch = statement.epoch
@@ -213,15 +213,15 @@ public struct Coalition: Sendable {
     }
   }
 
-  public internal(set) var signers: [ReplicaID: [Signer]] = [:]
+  package internal(set) var signers: [ReplicaID: [Signer]] = [:]
   /// The members of the coalition that have left office.
   var former: Set<ReplicaID> = []
   /// The messages that any of them sent or received, latest last.
-  public private(set) var heard: [Message] = []
+  package private(set) var heard: [Message] = []
   /// The latest calls of clients that any of them received.
-  public private(set) var calls: [Call] = []
+  package private(set) var calls: [Call] = []
   /// The second blocks that they proposed.
-  public private(set) var secondBlocks: [Position: Sealed<Block>] = [:]
+  package private(set) var secondBlocks: [Position: Sealed<Block>] = [:]
 
   /// The number of messages and of blocks remembered.
   static let memory = 1_024
@@ -238,7 +238,7 @@ public struct Coalition: Sendable {
 
   mutating func remember(call: Call) { calls = calls.suffix(63) + [call] }
 
-  public mutating func remember(_ message: Message) {
+  package mutating func remember(_ message: Message) {
     if heard.count >= 2 * Self.memory { heard.removeFirst(Self.memory) }
     heard.append(message)
   }

@@ -14,16 +14,16 @@ public struct AdversaryRole: Hashable, Sendable {
     case laggards
   }
 
-  /// The name of one of ``Adversaries/all`` or of ``custom``, or the verb of ``tactic``.
+  /// The name of one of ``Adversaries/all`` or of ``custom``, or the verb of `tactic`.
   public var adversary: String
   /// The tactic, if the statement is a rule and names no adversary.
-  public package(set) var tactic: Tactic?
+  package var tactic: Tactic?
   /// The adversary of that name, if it isn't in the library.
   public var custom: Adversaries.Behaviour?
   /// The machines that it controls.
   public var machines: NodeSet
   /// When it misbehaves. At other times it follows the protocol.
-  public var trigger: Trigger
+  package var trigger: Trigger
   /// The replicas that it attacks; nil is the adversary's default. Others get correct messages.
   public var victims: NodeSet?
   /// The replicas that it attacks if it has no ``victims``.
@@ -33,7 +33,7 @@ public struct AdversaryRole: Hashable, Sendable {
   /// Until this time the machines are correct in every respect, and no adversary knows their keys.
   public var corruptedAt: Micros = 0
 
-  public init(
+  package init(
     _ adversary: String, machines: NodeSet, trigger: Trigger = .always, victims: NodeSet? = nil,
     coalition: Int = 0
   ) {
@@ -45,7 +45,7 @@ public struct AdversaryRole: Hashable, Sendable {
   }
 
   /// A rule of a strategy.
-  public init(
+  package init(
     _ tactic: Tactic, machines: NodeSet, trigger: Trigger = .always, victims: NodeSet? = nil,
     coalition: Int = 0
   ) {
@@ -65,9 +65,9 @@ public struct AdversaryRole: Hashable, Sendable {
 }
 
 /// When an adversary misbehaves: while all of these conditions hold.
-public struct Trigger: Hashable, Sendable {
+package struct Trigger: Hashable, Sendable {
   /// A state of the adversary's replica.
-  public enum Phase: String, CaseIterable, Sendable {
+  package enum Phase: String, CaseIterable, Sendable {
     /// It leads its view.
     case leading
     /// It is a backup in an open view.
@@ -82,18 +82,18 @@ public struct Trigger: Hashable, Sendable {
   }
 
   /// The state of its replica; nil is any.
-  public var phase: Phase?
+  package var phase: Phase?
   /// The view of the message, or of the replica if the message has none; nil is any.
-  public var views: ClosedRange<View>?
+  package var views: ClosedRange<View>?
   /// The sequence number of the message, or the next one to execute; nil is any.
-  public var sequences: ClosedRange<SequenceNumber>?
-  public var from: Micros
+  package var sequences: ClosedRange<SequenceNumber>?
+  package var from: Micros
   /// The end, exclusive; nil is never.
-  public var until: Micros?
+  package var until: Micros?
   /// The probability that it misbehaves at each opportunity.
-  public var chance: Double
+  package var chance: Double
 
-  public init(
+  package init(
     views: ClosedRange<View>? = nil, sequences: ClosedRange<SequenceNumber>? = nil,
     from: Micros = 0, until: Micros? = nil, chance: Double = 1
   ) {
@@ -106,11 +106,11 @@ public struct Trigger: Hashable, Sendable {
 
   func includes(_ time: Micros) -> Bool { time >= from && (until.map { time < $0 } ?? true) }
 
-  public static let always = Trigger()
+  package static let always = Trigger()
 
-  public static func at(view: View) -> Trigger { Trigger(views: view...view) }
+  package static func at(view: View) -> Trigger { Trigger(views: view...view) }
 
-  public static func at(sequence: SequenceNumber) -> Trigger {
+  package static func at(sequence: SequenceNumber) -> Trigger {
     Trigger(sequences: sequence...sequence)
   }
 }

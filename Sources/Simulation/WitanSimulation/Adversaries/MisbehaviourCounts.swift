@@ -1,21 +1,21 @@
 import Witan
 
 /// The number of deviations of an adversary from the protocol.
-public struct MisbehaviourCounts: Hashable, Sendable {
+package struct MisbehaviourCounts: Hashable, Sendable {
   /// Messages, replies and requests that the replica didn't send.
-  public var fabricated: UInt64 = 0
+  package var fabricated: UInt64 = 0
   /// Messages of the replica that some receiver didn't get.
-  public var withheld: UInt64 = 0
+  package var withheld: UInt64 = 0
   /// Messages of the replica that were sent late.
-  public var delayed: UInt64 = 0
+  package var delayed: UInt64 = 0
   /// Received messages that were hidden from the replica.
-  public var ignored: UInt64 = 0
+  package var ignored: UInt64 = 0
   /// Responses of the application that were changed.
-  public var misjudged: UInt64 = 0
+  package var misjudged: UInt64 = 0
   /// Crashes of its machine.
-  public var crashes: UInt64 = 0
+  package var crashes: UInt64 = 0
 
-  public var isEmpty: Bool { self == MisbehaviourCounts() }
+  package var isEmpty: Bool { self == MisbehaviourCounts() }
 
   /// In the order of `ByzantineAct`.
   var byAct: [UInt64] { [fabricated, withheld, delayed, ignored, misjudged] }

@@ -3,22 +3,22 @@ import Witan
 /// Accountability: evidence reported by correct replicas is valid and names only faulty replicas.
 /// After a fork with at most twice the fault bound faulty, the records on the disks of correct
 /// machines convict more than the fault bound.
-public struct AccountabilityChecker: Checker {
-  public var context: CheckerContext
-  public private(set) var findings = Findings()
+package struct AccountabilityChecker: Checker {
+  package var context: CheckerContext
+  package private(set) var findings = Findings()
   /// The distinct evidence that correct replicas reported.
-  public private(set) var evidence: [Evidence] = []
+  package private(set) var evidence: [Evidence] = []
   /// The time of the first evidence against each replica.
-  public private(set) var convictions: [ReplicaID: Micros] = [:]
+  package private(set) var convictions: [ReplicaID: Micros] = [:]
   /// The proved votes for invalid blocks, one for each replica and block.
-  public private(set) var falseVotes: [Denunciation] = []
+  package private(set) var falseVotes: [Denunciation] = []
   /// The result of the audit after a fork.
-  public private(set) var verdict: Audit.Findings?
+  package private(set) var verdict: Audit.Findings?
 
   /// The number of false votes that are kept.
   static let memory = 4_096
 
-  public init(_ context: CheckerContext) { self.context = context }
+  package init(_ context: CheckerContext) { self.context = context }
 
   /// The verifiers of later epochs, set by the oracle.
   var verifiers: [Epoch: Verifier] = [:]
@@ -28,7 +28,7 @@ public struct AccountabilityChecker: Checker {
       ? Verifier(genesis: context.genesis, scheme: context.scheme) : verifiers[epoch]
   }
 
-  public mutating func observe(_ observation: Observation) {
+  package mutating func observe(_ observation: Observation) {
     guard context.isCorrect(observation.node) else { return }
     switch observation.event {
     case .report(.evidence(let proof)): check(proof, observation)

@@ -5,7 +5,7 @@ import Witan
 ///
 /// It compares the executed blocks rather than the replicas' reports, and remembers all sequence
 /// numbers, so that machines that join or return late are compared as well (F52).
-public struct AgreementChecker: Checker {
+package struct AgreementChecker: Checker {
   private struct Position: Sendable {
     let block: Digest
     /// The digests of the requests that ran, in order.
@@ -26,14 +26,14 @@ public struct AgreementChecker: Checker {
   /// The machines that have found their states wrong. They may still finish a block that they had
   /// begun.
   private var underRepair = NodeSet()
-  public var context: CheckerContext
-  public private(set) var findings = Findings()
+  package var context: CheckerContext
+  package private(set) var findings = Findings()
   private var order: [SequenceNumber: Position] = [:]
   private var standings: [Standing]
   /// The sequence numbers at which correct machines executed different blocks.
-  public private(set) var forks: [SequenceNumber] = []
+  package private(set) var forks: [SequenceNumber] = []
 
-  public init(_ context: CheckerContext) {
+  package init(_ context: CheckerContext) {
     self.context = context
     length = context.genesis.firstHeight
     let origin = Standing(executed: length, last: context.genesis.firstParent, furthest: length)
@@ -41,15 +41,15 @@ public struct AgreementChecker: Checker {
   }
 
   /// The highest sequence number that a correct machine executed.
-  public private(set) var length: SequenceNumber
+  package private(set) var length: SequenceNumber
 
   /// The block executed at a sequence number.
-  public func block(at sequence: SequenceNumber) -> Digest? { order[sequence]?.block }
+  package func block(at sequence: SequenceNumber) -> Digest? { order[sequence]?.block }
 
   /// The last sequence number executed by a machine.
-  public func executed(by node: Int) -> SequenceNumber { standings[node].executed }
+  package func executed(by node: Int) -> SequenceNumber { standings[node].executed }
 
-  public mutating func observe(_ observation: Observation) {
+  package mutating func observe(_ observation: Observation) {
     guard context.isCorrect(observation.node) else { return }
     switch observation.event {
     case .executed(let execution): executed(execution, observation)

@@ -5,9 +5,9 @@ import Witan
 ///
 /// A light client of the latest epoch also receives each state sent by faulty replicas, and must
 /// reject those that no correct member can have certified.
-public struct CertificateChecker: Checker {
-  public var context: CheckerContext
-  public private(set) var findings = Findings()
+package struct CertificateChecker: Checker {
+  package var context: CheckerContext
+  package private(set) var findings = Findings()
   /// A light client for each epoch, since each forgets old epochs.
   private var lights: [LightClient]
   /// Certificates of epochs that aren't verified yet.
@@ -20,7 +20,7 @@ public struct CertificateChecker: Checker {
   /// The maximum of `ahead`.
   static let aheadLimit = 4_096
 
-  public init(_ context: CheckerContext) {
+  package init(_ context: CheckerContext) {
     self.context = context
     let first = LightClient(genesis: context.genesis, timeOfDay: 0, scheme: context.scheme)
     lights = Array(repeating: first, count: Int(first.epoch.rawValue) + 1)
@@ -28,15 +28,15 @@ public struct CertificateChecker: Checker {
   }
 
   /// The latest verified epoch.
-  public var epoch: Epoch { Epoch(UInt64(lights.count - 1)) }
+  package var epoch: Epoch { Epoch(UInt64(lights.count - 1)) }
 
   /// The verifier of an epoch, if it is known.
-  public func verifier(for epoch: Epoch) -> Verifier? {
+  package func verifier(for epoch: Epoch) -> Verifier? {
     lights.indices.contains(Int(clamping: epoch.rawValue))
       ? lights[Int(epoch.rawValue)].verifier : nil
   }
 
-  public mutating func observe(_ observation: Observation) {
+  package mutating func observe(_ observation: Observation) {
     guard context.isCorrect(observation.node) else { return show(observation) }
     // A crash may come between writing a decision and reporting it.
     if case .executed(let execution) = observation.event {

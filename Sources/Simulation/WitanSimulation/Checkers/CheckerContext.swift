@@ -31,7 +31,7 @@ public struct CheckerContext: Sendable {
     distrust(faulty)
   }
 
-  public init(of cluster: Cluster) {
+  package init(of cluster: Cluster) {
     self.init(
       genesis: cluster.genesis, scheme: cluster.scheme,
       names: (0..<cluster.machineCount).map(cluster.name(of:)),

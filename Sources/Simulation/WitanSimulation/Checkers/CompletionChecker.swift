@@ -12,7 +12,7 @@ import Witan
 /// reports "superseded"                 f + 1, that the number has run
 /// signs a number again                 f + 1, that the first request has expired
 /// ```
-public struct CompletionChecker: Checker {
+package struct CompletionChecker: Checker {
   private struct Word: Hashable {
     let epoch: Epoch
     let sequence: SequenceNumber
@@ -43,8 +43,8 @@ public struct CompletionChecker: Checker {
     var earlierProbe: Digest?
   }
 
-  public var context: CheckerContext
-  public private(set) var findings = Findings()
+  package var context: CheckerContext
+  package private(set) var findings = Findings()
 
   private var clients: [Client]
   private var replied: [SequenceNumber]
@@ -54,14 +54,14 @@ public struct CompletionChecker: Checker {
   private var ends: [Epoch: SequenceNumber] = [:]
   private var memberships: [Epoch: Membership]
 
-  public init(_ context: CheckerContext) {
+  package init(_ context: CheckerContext) {
     self.context = context
     clients = context.clients.map { _ in Client() }
     replied = context.names.map { _ in 0 }
     memberships = [context.genesis.firstEpoch: context.genesis.members]
   }
 
-  public mutating func observe(_ observation: Observation) {
+  package mutating func observe(_ observation: Observation) {
     let client = observation.node - context.names.count
     let fault =
       clients.indices.contains(client)

@@ -2,14 +2,14 @@ import Witan
 import WitanEvents
 
 /// An explanation of what a cluster waits for, derived from the state of all replicas.
-public struct Diagnosis: Sendable, CustomStringConvertible {
+package struct Diagnosis: Sendable, CustomStringConvertible {
   /// The sentences, the most important first.
-  public let sentences: [String]
+  package let sentences: [String]
 
-  public var description: String { sentences.joined(separator: " ") }
+  package var description: String { sentences.joined(separator: " ") }
 
   /// Diagnoses the cluster's present state.
-  public init(of cluster: Cluster) {
+  package init(of cluster: Cluster) {
     let inspection = Inspection(at: cluster)
     sentences = [
       inspection.power, inspection.absences, inspection.views, inspection.gaps, inspection.demand,

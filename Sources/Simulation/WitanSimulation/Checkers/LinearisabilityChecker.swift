@@ -7,7 +7,7 @@ import Witan
 /// linearisation if each call follows all that had ended when it began. For the store, an order is
 /// also searched for each key (see `RegisterHistory`), without any sequence numbers. Proved reads
 /// may be stale.
-public struct LinearisabilityChecker: Checker {
+package struct LinearisabilityChecker: Checker {
   private struct OpenCall {
     let call: ClientCall
     let name: UInt64
@@ -17,21 +17,21 @@ public struct LinearisabilityChecker: Checker {
     var keys: [[UInt8]] = []
   }
 
-  public var context: CheckerContext
-  public private(set) var findings = Findings()
+  package var context: CheckerContext
+  package private(set) var findings = Findings()
   private var histories: [[UInt8]: RegisterHistory] = [:]
   private var calls: [CallName: OpenCall] = [:]
   private var names: UInt64 = 0
   private let honest: Set<PublicKey>
   private var latest: SequenceNumber = 0
-  public private(set) var checked = 0
+  package private(set) var checked = 0
 
-  public init(_ context: CheckerContext) {
+  package init(_ context: CheckerContext) {
     self.context = context
     honest = Set(context.clients)
   }
 
-  public mutating func observe(_ observation: Observation) {
+  package mutating func observe(_ observation: Observation) {
     switch observation.event {
     case .called(let call, let tag) where call.provedAfter == nil && call != .governance:
       names += 1

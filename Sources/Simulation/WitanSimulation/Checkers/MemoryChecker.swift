@@ -4,12 +4,12 @@ import Witan
 /// parameters, and no replica violates its invariants.
 ///
 /// It inspects replicas periodically instead of observing events.
-public struct MemoryChecker: Sendable {
-  public private(set) var findings = Findings()
+package struct MemoryChecker: Sendable {
+  package private(set) var findings = Findings()
   /// The number of inspections.
-  public private(set) var looks = 0
+  package private(set) var looks = 0
 
-  public init() {}
+  package init() {}
 
   /// Inspects a replica.
   mutating func inspect(at host: Host, of node: Int, at time: Micros) {

@@ -77,7 +77,7 @@ struct Connections: Sendable {
 }
 
 /// The reason why no progress can be demanded.
-public enum NoProgressReason: Hashable, Sendable, CustomStringConvertible {
+package enum NoProgressReason: Hashable, Sendable, CustomStringConvertible {
   /// The connected correct members are less than a quorum: without the faulty ones, nothing can be
   /// decided.
   case noQuorum(connected: VotingPower, needed: VotingPower)
@@ -89,7 +89,7 @@ public enum NoProgressReason: Hashable, Sendable, CustomStringConvertible {
   case split
 
   /// Checks the present state of a cluster; nil if progress can be demanded.
-  public init?(for cluster: Cluster) {
+  package init?(for cluster: Cluster) {
     let connections = Connections(in: cluster)
     let quorum = connections.members.quorum
     let power = connections.members.power(of: Set(cluster.faulty.map(cluster.name(of:))))
@@ -109,7 +109,7 @@ public enum NoProgressReason: Hashable, Sendable, CustomStringConvertible {
     }
   }
 
-  public var description: String {
+  package var description: String {
     switch self {
     case .noQuorum(let connected, let needed):
       "the correct members that run and hear each other weigh \(connected); a quorum weighs \(needed)"

@@ -7,26 +7,26 @@ import Witan
 /// while cluster.step() { oracle.watch(&cluster) }
 /// print(oracle.violations)
 /// ```
-public struct Oracle: Sendable {
+package struct Oracle: Sendable {
   /// The observations that the checkers need.
-  public static let watch: Watch = [.reports, .seam, .messages, .clients]
+  package static let watch: Watch = [.reports, .seam, .messages, .clients]
 
   /// The shared context of the checkers.
-  public private(set) var context: CheckerContext
-  public private(set) var agreement: AgreementChecker
-  public private(set) var validity: ValidityChecker
-  public private(set) var state: StateChecker
-  public private(set) var certificates: CertificateChecker
+  package private(set) var context: CheckerContext
+  package private(set) var agreement: AgreementChecker
+  package private(set) var validity: ValidityChecker
+  package private(set) var state: StateChecker
+  package private(set) var certificates: CertificateChecker
   /// The findings of the machines themselves, which check each step against the specification.
   private var lapses = Findings()
-  public private(set) var accountability: AccountabilityChecker
-  public private(set) var linearisability: LinearisabilityChecker
-  public private(set) var completions: CompletionChecker
-  public private(set) var memory = MemoryChecker()
+  package private(set) var accountability: AccountabilityChecker
+  package private(set) var linearisability: LinearisabilityChecker
+  package private(set) var completions: CompletionChecker
+  package private(set) var memory = MemoryChecker()
   /// Additional checkers. They receive all observations.
-  public var others: [any Checker] = []
+  package var others: [any Checker] = []
   /// Violations of liveness.
-  public private(set) var liveness = Findings()
+  package private(set) var liveness = Findings()
   /// Checks liveness under load; nil until a scenario runs, and after its first violation.
   var progress: ProgressChecker?
   /// The block that completed the first fork, until the disks are audited.
@@ -42,7 +42,7 @@ public struct Oracle: Sendable {
   private var observations: [Observation] = []
 
   /// Creates an oracle without a cluster.
-  public init(_ context: CheckerContext) {
+  package init(_ context: CheckerContext) {
     self.context = context
     agreement = AgreementChecker(context)
     validity = ValidityChecker(context)
@@ -55,7 +55,7 @@ public struct Oracle: Sendable {
 
   /// Creates an oracle for a cluster without requests, which will keep the observations that it
   /// needs.
-  public init(watching cluster: inout Cluster) {
+  package init(watching cluster: inout Cluster) {
     self.init(CheckerContext(of: cluster))
     corruptions = cluster.attackers.changes
     cluster.watch.formUnion(Self.watch)
@@ -63,13 +63,13 @@ public struct Oracle: Sendable {
   }
 
   /// Whether no safety violation was found.
-  public var isSafe: Bool { findings.allSatisfy { $0.count == 0 } }
+  package var isSafe: Bool { findings.allSatisfy { $0.count == 0 } }
 
   /// Whether a liveness violation was found.
   var hasStalled: Bool { liveness.count > 0 }
 
   /// All violations, by time.
-  public var violations: [Violation] {
+  package var violations: [Violation] {
     let all = (findings + [liveness]).flatMap(\.violations).enumerated()
     return all.sorted { ($0.element.time, $0.offset) < ($1.element.time, $1.offset) }
       .map(\.element)
@@ -89,7 +89,7 @@ public struct Oracle: Sendable {
   }
 
   /// Exempts machines from all checks from now on.
-  public mutating func distrust(_ nodes: NodeSet) {
+  package mutating func distrust(_ nodes: NodeSet) {
     context.distrust(nodes)
     agreement.context.distrust(nodes)
     validity.context.distrust(nodes)
@@ -104,7 +104,7 @@ public struct Oracle: Sendable {
   // MARK: Observing
 
   /// Processes all new observations of a cluster, and inspects its replicas now and then.
-  public mutating func watch(_ cluster: inout Cluster) {
+  package mutating func watch(_ cluster: inout Cluster) {
     guard cluster.hasObservations else { return }
     cluster.takeObservations(into: &observations)
     watch(observations, in: &cluster)
@@ -112,7 +112,7 @@ public struct Oracle: Sendable {
 
   /// Processes observations that the caller took from the cluster. `inout` only to avoid copying
   /// the cluster.
-  public mutating func watch(_ observations: [Observation], in cluster: inout Cluster) {
+  package mutating func watch(_ observations: [Observation], in cluster: inout Cluster) {
     recordCorruptions(in: &cluster)
     for observation in observations { observe(observation) }
     inspectPeriodically(at: &cluster)
@@ -150,11 +150,11 @@ public struct Oracle: Sendable {
   }
 
   /// Inspects all replicas.
-  public mutating func inspect(at cluster: Cluster) {
+  package mutating func inspect(at cluster: Cluster) {
     memory.inspect(at: 0..<cluster.machineCount, of: cluster, context: context)
   }
 
-  public mutating func observe(_ observation: Observation) {
+  package mutating func observe(_ observation: Observation) {
     if !others.isEmpty {
       for index in others.indices { others[index].observe(observation) }
     }

@@ -26,18 +26,18 @@ import WitanDraw
 /// * **Working off**: the pending requests fill a number of blocks, each with four exchanges.
 ///   Faulty leaders may delay each of their turns by half, plus the block in progress.
 /// * **Clients**: clients retransmit within 30 seconds, twice for a request that expired.
-public struct ProgressBound: Sendable {
+package struct ProgressBound: Sendable {
   /// A part of the bound.
-  public struct Part: Sendable {
-    public let name: String
-    public let span: Micros
+  package struct Part: Sendable {
+    package let name: String
+    package let span: Micros
   }
 
-  public let parts: [Part]
+  package let parts: [Part]
   /// The number of attempts until a message gets through.
-  public let repetitions: UInt64
+  package let repetitions: UInt64
   /// The time until a message gets through.
-  public let exchange: Micros
+  package let exchange: Micros
 
   /// The time to fetch a state and the blocks after it.
   let catchingUp: Micros
@@ -45,10 +45,10 @@ public struct ProgressBound: Sendable {
   let workingOff: Micros
 
   /// The whole bound.
-  public var total: Micros { parts.reduce(0) { $0 + $1.span } }
+  package var total: Micros { parts.reduce(0) { $0 + $1.span } }
 
   /// Computes the bound for a cluster's present state.
-  public init(for cluster: Cluster) {
+  package init(for cluster: Cluster) {
     let parameters = cluster.parameters
     let connections = Connections(in: cluster)
     repetitions = cluster.fabric.network.qualities.map(Self.repetitions).max() ?? 1

@@ -3,7 +3,7 @@ import Witan
 /// States: a reference application executes the agreed order once. The state of every machine at
 /// every checkpoint, every certified, installed or restored state, and every result sent to a
 /// client must match it.
-public struct StateChecker: Checker {
+package struct StateChecker: Checker {
   private struct Result {
     let request: Digest
     let operations: [[UInt8]]
@@ -26,14 +26,14 @@ public struct StateChecker: Checker {
     let bytes: [UInt8]
   }
 
-  public var context: CheckerContext
-  public private(set) var findings = Findings()
+  package var context: CheckerContext
+  package private(set) var findings = Findings()
   /// The application after all agreed blocks.
-  public private(set) var reference: Deployment
+  package private(set) var reference: Deployment
   /// The agreed blocks, if the cluster keeps its history.
   package private(set) var history: [BlockInput] = []
   /// The last sequence number that the reference application executed.
-  public private(set) var frontier: SequenceNumber = 0
+  package private(set) var frontier: SequenceNumber = 0
   /// The reference's rows at the last checkpoint, in the trees that a host makes of them.
   private var stored: StateMap
   private var roots: [SequenceNumber: Digest]
@@ -80,7 +80,7 @@ public struct StateChecker: Checker {
   /// The number of results of each client kept to compare late replies.
   static let resultsKept = 16
 
-  public init(_ context: CheckerContext) {
+  package init(_ context: CheckerContext) {
     self.context = context
     reference = context.application
     stored = reference.state
@@ -93,7 +93,7 @@ public struct StateChecker: Checker {
   }
 
   /// The state after a block, while it is kept.
-  public func state(at sequence: SequenceNumber) -> Deployment? {
+  package func state(at sequence: SequenceNumber) -> Deployment? {
     (recent.last { $0.sequence == sequence } ?? states.last { $0.sequence == sequence })?
       .application
   }
@@ -102,7 +102,7 @@ public struct StateChecker: Checker {
     parameters.last { $0.from <= sequence }?.value ?? context.genesis.parameters
   }
 
-  public mutating func observe(_ observation: Observation) {
+  package mutating func observe(_ observation: Observation) {
     if case .unfit = observation.event { hadRejoining = true }
     if case .sent(.status(let status), _) = observation.event, status.body.standing == .rejoining {
       hadRejoining = true

@@ -2,17 +2,17 @@ import Witan
 
 /// Validity: each executed block was approved by correct members and is valid; it contains only
 /// requests that clients signed and sent, and exactly those run that the sessions allow.
-public struct ValidityChecker: Checker {
+package struct ValidityChecker: Checker {
   /// The correct members that approved a block.
   private struct Approval {
     let block: Block
     var names: Set<ReplicaID> = []
   }
 
-  public var context: CheckerContext
-  public private(set) var findings = Findings()
+  package var context: CheckerContext
+  package private(set) var findings = Findings()
   /// The application's verdict on a block, apart from the time of day.
-  public var judge: @Sendable (Block) -> Verdict
+  package var judge: @Sendable (Block) -> Verdict
   private let verifier: Verifier
   private let honest: Set<PublicKey>
   private var approvals: [Digest: Approval] = [:]
@@ -36,7 +36,7 @@ public struct ValidityChecker: Checker {
   private var highest: [PublicKey: [Int: UInt64]] = [:]
   private var frontier: SequenceNumber = 0
 
-  public init(_ context: CheckerContext) {
+  package init(_ context: CheckerContext) {
     self.context = context
     let application = context.application
     judge = { application.validate($0) }
@@ -48,7 +48,7 @@ public struct ValidityChecker: Checker {
     model = SessionModel(context.genesis.parameters)
   }
 
-  public mutating func observe(_ observation: Observation) {
+  package mutating func observe(_ observation: Observation) {
     switch observation.event {
     case .asked(let request):
       if honest.contains(request.client) { record(request) }

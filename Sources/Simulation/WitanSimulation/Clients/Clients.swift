@@ -134,7 +134,7 @@ package struct Clients: RandomAccessCollection, Sendable {
       if let receipt = try? result.get().requestReceipt {
         present(receipt, of: client, on: &fabric)
       }
-      let finished = Cluster.Finished(time: fabric.now, client: client, tag: tag, result: result)
+      let finished = FinishedCall(time: fabric.now, client: client, tag: tag, result: result)
       fabric.emit(.clients, node, .finished(finished))
       guard case .load(var loaded) = all[client].activity, let rest = loaded.nextAfterAnswer()
       else { return }
@@ -230,33 +230,25 @@ package struct Clients: RandomAccessCollection, Sendable {
 }
 
 extension Cluster {
-  /// The end of a client's call.
-  public struct Finished: Sendable {
-    public let time: Micros
-    public let client: Int
-    public let tag: UInt64
-    public let result: Result<CallOutcome, ClientFailure>
-  }
-
   /// Passes an event to a client's engine.
-  public mutating func ask(_ client: Int, _ event: ClientEngine.Event) {
+  package mutating func ask(_ client: Int, _ event: ClientEngine.Event) {
     clients.handle(event, at: client, on: &fabric)
   }
 
   /// Starts a load on a client.
-  public mutating func startClient(_ client: Int, _ load: Load) {
+  package mutating func startClient(_ client: Int, _ load: Load) {
     let loaded = LoadedClient(load: load, draw: draw.split("load", UInt64(client)))
     clients.begin(.load(loaded), at: client, on: &fabric)
   }
 
   /// Has a client send hostile requests.
-  public mutating func startClient(_ client: Int, _ behaviour: HostileBehaviour) {
+  package mutating func startClient(_ client: Int, _ behaviour: HostileBehaviour) {
     let hostile = HostileClient(behaviour: behaviour, signer: clients[client].signer)
     clients.begin(.behaviour(hostile), at: client, on: &fabric)
   }
 
   /// The number of a client's calls in progress.
-  public func unfinished(of client: Int) -> Int { clients[client].engine.unfinished }
+  package func unfinished(of client: Int) -> Int { clients[client].engine.unfinished }
 
-  public func key(of client: Int) -> PublicKey { clients[client].signer.publicKey }
+  package func key(of client: Int) -> PublicKey { clients[client].signer.publicKey }
 }

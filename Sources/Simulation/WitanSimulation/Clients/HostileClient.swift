@@ -1,14 +1,14 @@
 import Witan
 
 /// The behaviour of a hostile client.
-public enum HostileBehaviour: String, CaseIterable, Hashable, Sendable {
+package enum HostileBehaviour: String, CaseIterable, Hashable, Sendable {
   /// Signs two requests with each number, and sends them to different halves of the replicas.
   case equivocates
   /// Signs with another key, or something else.
   case signsBadly = "signs-badly"
 
   /// A description.
-  public var sentence: String {
+  package var sentence: String {
     switch self {
     case .equivocates:
       "Sends different requests with the same number to two halves of the replicas."

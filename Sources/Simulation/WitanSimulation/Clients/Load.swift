@@ -3,9 +3,9 @@ import WitanDraw
 
 /// The load that a correct client generates. The shipped client sends and repeats the requests,
 /// and checks every reply.
-public struct Load: Hashable, Sendable {
+package struct Load: Hashable, Sendable {
   /// When the next request follows.
-  public enum Shape: Hashable, Sendable {
+  package enum Shape: Hashable, Sendable {
     /// A pause after each answer.
     case closedLoop(pause: Distribution)
     /// A gap after each request, answered or not.
@@ -15,17 +15,17 @@ public struct Load: Hashable, Sendable {
   }
 
   /// The time of the next request.
-  public var shape: Shape
+  package var shape: Shape
   /// The number of operations in a request.
-  public var operations: Int
+  package var operations: Int
   /// The number of bytes in a value.
-  public var valueSize: Int
+  package var valueSize: Int
   /// The number of keys.
-  public var keys: UInt64
+  package var keys: UInt64
   /// The number of requests; nil is unlimited.
-  public var limit: UInt64?
+  package var limit: UInt64?
 
-  public init(
+  package init(
     _ shape: Shape, operations: Int = 1, valueSize: Int = 32, keys: UInt64 = 64,
     limit: UInt64? = nil
   ) {

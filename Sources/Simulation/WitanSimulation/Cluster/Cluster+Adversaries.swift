@@ -15,7 +15,7 @@ struct Attackers: Sendable {
 /// Adversaries in a cluster.
 extension Cluster {
   /// Gives an adversary control of a machine, in the coalition with this number.
-  public mutating func corrupt(
+  package mutating func corrupt(
     _ machine: Int, with adversary: any Adversary, coalition: Int = 0
   ) {
     while attackers.coalitions.count <= coalition { attackers.coalitions.append(Coalition()) }
@@ -32,10 +32,10 @@ extension Cluster {
 
   /// Gives machines to an adversary of the library; unknown names are ignored. Twins need their
   /// second machines from the configuration.
-  public mutating func cast(_ role: AdversaryRole) { cast([role]) }
+  package mutating func cast(_ role: AdversaryRole) { cast([role]) }
 
   /// Gives each machine the strategy that consists of its roles, in the coalition of the first.
-  public mutating func cast(_ roles: [AdversaryRole]) {
+  package mutating func cast(_ roles: [AdversaryRole]) {
     for role in roles where role.corruptedAt > fabric.now {
       attackers.laterRoles.append(role)
       fabric.queue.schedule(
@@ -68,7 +68,7 @@ extension Cluster {
 
   /// Has a machine sign a vote and send it to all replicas. It counts as faulty from then on. Only
   /// prepares, commits and checkpoint messages are votes.
-  public mutating func broadcast(_ vote: Statement, from machine: Int) {
+  package mutating func broadcast(_ vote: Statement, from machine: Int) {
     if machines[machine].isHonest { corrupt(machine, with: TacticalAdversary(.omit([]))) }
     act(at: machine) { _, context in
       guard let signed = context.sign(vote),
@@ -79,12 +79,12 @@ extension Cluster {
   }
 
   /// The machines whose adversary counts as faulty.
-  public var corrupted: NodeSet {
+  package var corrupted: NodeSet {
     NodeSet(machines.indices.filter { machines[$0].adversary?.isFaulty ?? false })
   }
 
   /// The machines exempt from all guarantees: those with faulty adversaries, and all twins.
-  public var faulty: NodeSet {
+  package var faulty: NodeSet {
     var faulty = corrupted
     for home in fabric.homes where home.count > 1 {
       for machine in home { faulty.insert(machine) }
@@ -101,7 +101,7 @@ extension Cluster {
   }
 
   /// The misbehaviour of a machine so far.
-  public func misbehaviour(of machine: Int) -> MisbehaviourCounts {
+  package func misbehaviour(of machine: Int) -> MisbehaviourCounts {
     machines[machine].misbehaviour
   }
 

@@ -3,75 +3,75 @@ import WitanDraw
 
 extension Cluster {
   /// The configuration of a cluster and its network.
-  public struct Configuration: Sendable {
+  package struct Configuration: Sendable {
     /// The number of members.
-    public var replicas: Int
+    package var replicas: Int
     /// The number of replicas that aren't members at the start.
-    public var reserve = 0
+    package var reserve = 0
     /// The number of followers, which come after the reserve. The members feed the first ones, and
     /// these feed the others.
-    public var followers = 0
+    package var followers = 0
     /// The replicas that run on two machines, with one ID and one key.
-    public var twins: [ReplicaID] = []
+    package var twins: [ReplicaID] = []
     /// The members' voting powers; empty if all are equal.
-    public var powers: [VotingPower] = []
+    package var powers: [VotingPower] = []
     /// The seed of all random choices.
-    public var seed: UInt64
+    package var seed: UInt64
     /// The conditions of the network.
-    public var conditions = Conditions()
+    package var conditions = Conditions()
     /// The protocol parameters.
-    public var parameters = Parameters.withoutDelays
+    package var parameters = Parameters.withoutDelays
     /// The application of the replicas.
-    public var application = SimulatedApplication.store
+    package var application = SimulatedApplication.store
     /// The judge of the clients' claims.
-    public var judging = ClaimJudge.none
+    package var judging = ClaimJudge.none
     /// The time that applications need to validate a request or block, in microseconds; nil is
     /// none.
-    public var validationTime: Distribution?
+    package var validationTime: Distribution?
     /// The times that a save of the state, the answer to a query and a run of the solver take; nil
     /// is none.
-    public var saveTime: Distribution?
-    public var queryTime: Distribution?
+    package var saveTime: Distribution?
+    package var queryTime: Distribution?
     /// The time for which another thread executes a block.
-    public var executionTime: Distribution?
-    public var solverTime: Distribution?
+    package var executionTime: Distribution?
+    package var solverTime: Distribution?
     /// The share of claims that each machine's solver leaves open. Machines differ in which these
     /// are.
-    public var undecided = 0.0
+    package var undecided = 0.0
     /// The number of keys that administer the network.
-    public var administrators = 1
+    package var administrators = 1
     /// The keys that approve changes of members and parameters.
-    public var approvers = Scenario.Approvers.administrators
+    package var approvers = Scenario.Approvers.administrators
 
     /// The share of requests of which the application accepts only one in a block.
-    public var exclusive = 0.0
+    package var exclusive = 0.0
     /// The starting point of a machine that restarts without a journal.
-    public var start = Scenario.Start.genesis
-    public var origin = Origin()
+    package var start = Scenario.Start.genesis
+    package var origin = Origin()
     /// The way in which frames reach a host.
-    public var delivery = Scenario.Delivery.direct
+    package var delivery = Scenario.Delivery.direct
     /// The number of entries that a built-in application begins with.
-    public var entries = 0
+    package var entries = 0
     /// Whether ``StateChecker`` keeps all agreed blocks.
-    public var keepsHistory = false
+    package var keepsHistory = false
     /// The number of clients with sessions.
-    public var clients = 0
+    package var clients = 0
     /// Whether traffic is counted, and events are recorded and digested.
-    public var keepsLog = false
+    package var keepsLog = false
     /// Whether signatures use Ed25519 instead of the simulated scheme.
-    public var usesRealSignatures = false
+    package var usesRealSignatures = false
     /// The time that a disk needs for a sync.
-    public var syncTime: Micros = 0
+    package var syncTime: Micros = 0
     /// The time that the replicas' work takes.
-    public var costs = Costs.free
+    package var costs = Costs.free
     /// The number of cores of each machine.
-    public var cores = 4
+    package var cores = 4
     /// The adversaries.
-    public var adversaryRoles: [AdversaryRole] = []
+    package var adversaryRoles: [AdversaryRole] = []
     /// The kinds of observation to keep.
-    public var watch: Watch = [.reports, .clients]
+    package var watch: Watch = [.reports, .clients]
     /// The machines that aren't started.
-    public var asleep: NodeSet = []
+    package var asleep: NodeSet = []
     /// Whether the hosts are checked against the specification from their first step on.
     var isChecked = false
     /// Set by the cluster, for its genesis.
@@ -79,7 +79,7 @@ extension Cluster {
     /// The genesis of a network that continues another.
     var successor: Genesis?
 
-    public init(replicas: Int = 4, seed: UInt64 = 0) {
+    package init(replicas: Int = 4, seed: UInt64 = 0) {
       self.replicas = replicas
       self.seed = seed
     }

@@ -138,7 +138,7 @@ extension Cluster {
   /// Passes a packet's bytes to the host, which has them checked in its own order.
   @inline(never)
   private mutating func queueFrame(_ position: UInt32, at index: Int) {
-    var source = Inbox<[UInt8]>.Source.client(UInt64(fabric.packets[position].sender))
+    var source = FrameSource.client(UInt64(fabric.packets[position].sender))
     switch fabric.packets.content(at: position) {
     case .message, .frame: source = .replica(fabric.sender(of: position))
     case .request(let request): fabric.emit(.deliveries, index, .requested(request))

@@ -4,7 +4,7 @@ import WitanDraw
 /// Faults that are injected while a cluster runs.
 extension Cluster {
   /// The reason why a machine can't be restarted.
-  public enum Failure: Error, Equatable, Sendable {
+  package enum Failure: Error, Equatable, Sendable {
     /// The machine's disk is unusable.
     case unfit(ReplicaID, Observation.Unfitness)
   }
@@ -12,13 +12,13 @@ extension Cluster {
   // MARK: The network
 
   /// The conditions of the network.
-  public var conditions: Conditions {
+  package var conditions: Conditions {
     get { fabric.network.conditions }
     set { fabric.network.set(newValue) }
   }
 
   /// Splits the network into groups. Replicas in no group are isolated.
-  public mutating func partition(_ groups: [[ReplicaID]]) {
+  package mutating func partition(_ groups: [[ReplicaID]]) {
     partition(groups.map { NodeSet($0.flatMap(fabric.homes(of:))) }, cause: Self.byHand)
   }
 
@@ -29,7 +29,7 @@ extension Cluster {
   }
 
   /// Drops messages from some machines to others, in one direction.
-  public mutating func cut(from senders: NodeSet, to receivers: NodeSet) {
+  package mutating func cut(from senders: NodeSet, to receivers: NodeSet) {
     cut(from: senders, to: receivers, cause: Self.byHand)
   }
 
@@ -39,7 +39,7 @@ extension Cluster {
   }
 
   /// Holds messages from some machines to others until the network is healed.
-  public mutating func clog(from senders: NodeSet, to receivers: NodeSet) {
+  package mutating func clog(from senders: NodeSet, to receivers: NodeSet) {
     clog(from: senders, to: receivers, cause: Self.byHand)
   }
 
@@ -49,12 +49,12 @@ extension Cluster {
   }
 
   /// Changes the quality of some links.
-  public mutating func set(_ quality: LinkQuality, from senders: NodeSet, to receivers: NodeSet) {
+  package mutating func set(_ quality: LinkQuality, from senders: NodeSet, to receivers: NodeSet) {
     fabric.network.set(quality, from: senders, to: receivers, cause: Self.byHand)
   }
 
   /// Changes the quality of all links of a node, replacing an earlier change; nil removes it.
-  public mutating func setQuality(_ quality: LinkQuality?, of node: Int) {
+  package mutating func setQuality(_ quality: LinkQuality?, of node: Int) {
     let cause = Self.byHand - 1 - node
     mend(cause)
     guard let quality else { return }
@@ -64,7 +64,7 @@ extension Cluster {
   }
 
   /// Removes all cuts, clogs and changes of links. Held messages are sent.
-  public mutating func heal() { mend(nil) }
+  package mutating func heal() { mend(nil) }
 
   /// Removes the network faults of a cause, or all of them.
   mutating func mend(_ cause: Int?) {
@@ -93,7 +93,7 @@ extension Cluster {
   // MARK: Machines
 
   /// The state of a machine.
-  public enum Standing: String, CaseIterable, Sendable {
+  package enum Standing: String, CaseIterable, Sendable {
     case running
     /// Suspended: it continues later as if no time had passed.
     case halted
@@ -101,7 +101,7 @@ extension Cluster {
     case down
   }
 
-  public func standing(of machine: Int) -> Standing {
+  package func standing(of machine: Int) -> Standing {
     switch machines[machine].state {
     case .running: .running
     case .paused: .halted
@@ -110,28 +110,28 @@ extension Cluster {
   }
 
   /// Crashes a machine, which loses all that isn't on its disk.
-  public mutating func crash(_ id: ReplicaID) { die(Int(id.rawValue)) }
+  package mutating func crash(_ id: ReplicaID) { die(Int(id.rawValue)) }
 
   /// Crashes a machine after a number of actions.
-  public mutating func crash(_ id: ReplicaID, afterActions count: Int) {
+  package mutating func crash(_ id: ReplicaID, afterActions count: Int) {
     let index = Int(id.rawValue)
     if machines[index].isUp { machines[index].actionsLeft = count }
   }
 
   /// Restarts a crashed machine from its disk, and cancels a pending crash.
-  public mutating func restart(_ id: ReplicaID) throws {
+  package mutating func restart(_ id: ReplicaID) throws {
     if let unfitness = restart(Int(id.rawValue)) { throw Failure.unfit(id, unfitness) }
   }
 
   /// Suspends a machine. It continues later as if no time had passed.
-  public mutating func pause(_ machine: Int) {
+  package mutating func pause(_ machine: Int) {
     guard machines[machine].state == .running else { return }
     machines[machine].state = .paused
     fabric.emit(.reports, machine, .paused)
   }
 
   /// Resumes a machine, which now processes what it missed.
-  public mutating func resume(_ machine: Int) {
+  package mutating func resume(_ machine: Int) {
     guard machines[machine].state == .paused else { return }
     machines[machine].state = .running
     fabric.emit(.reports, machine, .resumed)
@@ -140,13 +140,13 @@ extension Cluster {
   }
 
   /// Changes a machine's clock: `drift` in millionths, `step` in microseconds.
-  public mutating func setClock(_ machine: Int, drift: Int64? = nil, step: Int64 = 0) {
+  package mutating func setClock(_ machine: Int, drift: Int64? = nil, step: Int64 = 0) {
     if let drift { machines[machine].clock.set(drift: drift, at: fabric.now) }
     machines[machine].clock.step(by: step)
   }
 
   /// Fills a machine's disk, or frees it. Like a node, a machine waits for space.
-  public mutating func setDisk(_ machine: Int, isFull: Bool) {
+  package mutating func setDisk(_ machine: Int, isFull: Bool) {
     machines[machine].disk.isFull = isFull
     for event in machines[machine].disk.stalled {
       fabric.queue.schedule(event.ticket, at: fabric.now)
@@ -155,19 +155,19 @@ extension Cluster {
   }
 
   /// Changes the time that a machine's disk needs for a sync.
-  public mutating func setDisk(_ machine: Int, syncTime: Micros) {
+  package mutating func setDisk(_ machine: Int, syncTime: Micros) {
     machines[machine].disk.syncTime = syncTime
   }
 
   /// Flips a bit on a machine's disk, which is detected at the next restart.
-  public mutating func flipBit(_ machine: Int) {
+  package mutating func flipBit(_ machine: Int) {
     var diskDraw = machines[machine].diskDraw
     _ = machines[machine].disk.flipBit(&diskDraw)
     machines[machine].diskDraw = diskDraw
   }
 
   /// Damages pages of a machine's state, which is detected when they are read.
-  public mutating func damageState(_ machine: Int) {
+  package mutating func damageState(_ machine: Int) {
     var diskDraw = machines[machine].diskDraw
     machines[machine].disk.damagePages(&diskDraw)
     machines[machine].diskDraw = diskDraw

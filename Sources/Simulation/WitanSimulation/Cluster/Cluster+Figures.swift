@@ -74,5 +74,5 @@ extension Cluster {
   }
 
   /// A voting power as a weight of the scenario, in decimal.
-  public func weight(of power: VotingPower) -> String { power.votes(ofOne: powerOfOne) }
+  package func weight(of power: VotingPower) -> String { power.votes(ofOne: powerOfOne) }
 }

@@ -3,7 +3,7 @@ import Witan
 /// Followers are machines like all others. They form a tree below the members.
 extension Cluster {
   /// The last block that all running correct followers have executed, or nil without any.
-  public var followedByAll: SequenceNumber? {
+  package var followedByAll: SequenceNumber? {
     fabric.followers.lazy.filter { machines[$0].isUp && machines[$0].isHonest }
       .map { machines[$0].host.engine.replica.executed }.min()
   }

@@ -3,7 +3,7 @@ import Witan
 /// The work of operators, and their mistakes.
 extension Cluster {
   /// The members, parameters and pending changes in the latest state of a correct machine.
-  public var governance: Governance {
+  package var governance: Governance {
     let faulty = faulty
     let latest = mostAdvanced(of: machines.indices.filter { !faulty.contains($0) })
     return machines[latest ?? 0].host.governance
@@ -21,7 +21,7 @@ extension Cluster {
   }
 
   /// Has all administrators, or all correct members, approve a change, one after the other.
-  public mutating func approve(_ change: NetworkChange, by approvers: Scenario.Approvers? = nil) {
+  package mutating func approve(_ change: NetworkChange, by approvers: Scenario.Approvers? = nil) {
     administration.isActive = true
     var signers = administration.administrators
     if approvers ?? configuration.approvers == .members {
@@ -84,7 +84,7 @@ extension Cluster {
 
   /// Sends a command to all replicas without a client, and returns the number of its request.
   @discardableResult
-  public mutating func submit(_ command: KeyValueStore.Command) -> UInt64 {
+  package mutating func submit(_ command: KeyValueStore.Command) -> UInt64 {
     let request = administration.request(
       command.bytes, by: administration.administrators[0], expiry: usualExpiry,
       chain: genesis.digest)
@@ -93,7 +93,7 @@ extension Cluster {
   }
 
   /// Delivers a signed request to some replicas, by default to all, after a delay.
-  public mutating func send(
+  package mutating func send(
     _ request: Request, to receivers: [ReplicaID]? = nil, after delay: Micros = 0
   ) {
     fabric.emit(.clients, machines.count + clients.count, .asked(request))
@@ -115,7 +115,7 @@ extension Cluster {
   }
 
   /// Gives a replica an additional key, for a later epoch.
-  public mutating func give(_ signer: Signer, to id: ReplicaID) {
+  package mutating func give(_ signer: Signer, to id: ReplicaID) {
     for index in fabric.homes(of: id) {
       machines[index].host.add(signer)
       machines[index].laterSigners.append(signer)

@@ -4,7 +4,7 @@ import WitanDraw
 /// Planned faults.
 extension Cluster {
   /// Schedules faults; past ones begin at once.
-  public mutating func plan(_ faults: [Fault]) {
+  package mutating func plan(_ faults: [Fault]) {
     for fault in faults { faultPlan.add(fault, on: &fabric) }
   }
 

@@ -16,10 +16,10 @@ import WitanEvents
 ///
 /// The cluster passes each event to the part that owns its state: the `Fabric` (time, network and
 /// observations), the `Machines`, the `Clients`, the `FaultPlan` and the `Attackers`.
-public struct Cluster: Sendable {
-  public let configuration: Configuration
+package struct Cluster: Sendable {
+  package let configuration: Configuration
   /// The genesis of its network.
-  public let genesis: Genesis
+  package let genesis: Genesis
   package let scheme: SignatureScheme
   /// The prices of work, and whether there are any: read with every message.
   let costs: Costs
@@ -43,7 +43,7 @@ public struct Cluster: Sendable {
   package var connections: (any SimulatedConnections)?
 
   /// Creates a cluster, and starts its replicas.
-  public init(_ configuration: Configuration) throws {
+  package init(_ configuration: Configuration) throws {
     self.configuration = configuration
     costs = configuration.costs
     hasCosts = configuration.costs != .free
@@ -152,22 +152,22 @@ public struct Cluster: Sendable {
 
   // MARK: Inspecting
 
-  public var now: Micros { fabric.now }
+  package var now: Micros { fabric.now }
 
   /// The number of events so far.
-  public var events: UInt64 { fabric.events }
+  package var events: UInt64 { fabric.events }
 
   /// The number of delivered messages.
-  public var delivered: Int { fabric.delivered }
+  package var delivered: Int { fabric.delivered }
 
   /// The traffic, and the digest of the event log.
-  public package(set) var statistics: TrafficStatistics {
+  package var statistics: TrafficStatistics {
     get { fabric.log.statistics }
     _modify { yield &fabric.log.statistics }
   }
 
   /// The kinds of observation to keep.
-  public var watch: Watch {
+  package var watch: Watch {
     get { fabric.log.watch }
     set { fabric.log.watch = newValue }
   }
@@ -178,46 +178,46 @@ public struct Cluster: Sendable {
   }
 
   /// The replicas by machine, including crashed ones.
-  public var replicas: [Replica] { machines.map(\.host.engine.replica) }
+  package var replicas: [Replica] { machines.map(\.host.engine.replica) }
 
   /// The applications with their states, by machine.
-  public var applications: [Deployment] { machines.map(\.host.application) }
+  package var applications: [Deployment] { machines.map(\.host.application) }
 
   /// Whether each machine is running or suspended.
-  public var liveness: [Bool] { machines.map(\.isUp) }
+  package var liveness: [Bool] { machines.map(\.isUp) }
 
   /// The state root of each machine's application.
-  public var stateRoots: [Digest] { machines.map(\.host.application.root) }
+  package var stateRoots: [Digest] { machines.map(\.host.application.root) }
 
-  public var machineCount: Int { machines.count }
+  package var machineCount: Int { machines.count }
 
   /// The replica ID of a machine.
-  public func name(of machine: Int) -> ReplicaID { machines[machine].id }
+  package func name(of machine: Int) -> ReplicaID { machines[machine].id }
 
-  public func replica(at machine: Int) -> Replica { machines[machine].host.engine.replica }
+  package func replica(at machine: Int) -> Replica { machines[machine].host.engine.replica }
 
   /// The number of pending requests at a machine.
-  public func waitingRequests(at machine: Int) -> Int { machines[machine].host.waitingRequests }
+  package func waitingRequests(at machine: Int) -> Int { machines[machine].host.waitingRequests }
 
   /// The last sequence number executed by all replicas.
-  public var executedByAll: SequenceNumber {
+  package var executedByAll: SequenceNumber {
     machines.indices.reduce(SequenceNumber(.max)) {
       min($0, machines[$1].host.engine.replica.executed)
     }
   }
 
   /// Removes and returns the new observations.
-  public mutating func takeObservations() -> [Observation] {
+  package mutating func takeObservations() -> [Observation] {
     var list: [Observation] = []
     fabric.log.take(into: &list)
     return list
   }
 
   /// Whether there are new observations. `mutating` only to avoid copying the cluster.
-  public var hasObservations: Bool { mutating get { !fabric.log.observations.isEmpty } }
+  package var hasObservations: Bool { mutating get { !fabric.log.observations.isEmpty } }
 
   /// Moves the new observations into a list, whose capacity is reused.
-  public mutating func takeObservations(into list: inout [Observation]) {
+  package mutating func takeObservations(into list: inout [Observation]) {
     fabric.log.take(into: &list)
   }
 
@@ -225,28 +225,28 @@ public struct Cluster: Sendable {
 
   /// Records all events from now on, and those of pending observations. They are delivered in
   /// batches among the observations: see ``Observation/batch``.
-  public mutating func record() {
+  package mutating func record() {
     if statistics.recorder == nil { fabric.log.start(ClusterRecorder(of: self)) }
     fabric.log.isRecording = true
   }
 
   /// Stops recording, and returns the events since the last batch.
-  public mutating func endRecord(with verdict: [Event] = []) -> [Event] {
+  package mutating func endRecord(with verdict: [Event] = []) -> [Event] {
     fabric.log.endRecord(with: verdict, at: fabric.now)
   }
 
   // MARK: Time
 
-  public mutating func run(for span: Micros) { run(until: fabric.now + span) }
+  package mutating func run(for span: Micros) { run(until: fabric.now + span) }
 
-  public mutating func run(until limit: Micros) {
+  package mutating func run(until limit: Micros) {
     while let time = fabric.queue.nextTime(), time <= limit { step() }
     fabric.now = max(fabric.now, limit)
   }
 
   /// Runs until a time, or until a condition holds; returns whether it holds.
   @discardableResult
-  public mutating func run(until limit: Micros, or isDone: (Cluster) -> Bool) -> Bool {
+  package mutating func run(until limit: Micros, or isDone: (Cluster) -> Bool) -> Bool {
     while let time = fabric.queue.nextTime(), time <= limit {
       if isDone(self) { return true }
       step()
@@ -256,7 +256,7 @@ public struct Cluster: Sendable {
   }
 
   /// The time of the next event; nil if there is none.
-  public mutating func nextTime() -> Micros? { fabric.queue.nextTime() }
+  package mutating func nextTime() -> Micros? { fabric.queue.nextTime() }
 
   /// Advances the time without events.
   mutating func wait(until moment: Micros) {
@@ -267,7 +267,7 @@ public struct Cluster: Sendable {
 
   /// Processes the next event; returns false if there is none.
   @discardableResult
-  public mutating func step() -> Bool {
+  package mutating func step() -> Bool {
     guard let (time, ticket) = fabric.queue.next() else { return false }
     fabric.now = time
     fabric.events &+= 1

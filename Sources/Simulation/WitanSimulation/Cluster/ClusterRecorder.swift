@@ -20,9 +20,9 @@ import WitanEvents
 /// var recorder = ClusterRecorder(of: run.cluster)
 /// _ = run.complete(scenario, onObservations: { recorder.record($0) })
 /// ```
-public struct ClusterRecorder: Sendable {
+package struct ClusterRecorder: Sendable {
   /// The observations needed for a complete record.
-  public static let watch: Watch = [.reports, .seam, .messages, .deliveries, .clients, .figures]
+  package static let watch: Watch = [.reports, .seam, .messages, .deliveries, .clients, .figures]
 
   private var replicas = ReplicaRecorder()
   private let clients: [PublicKey: NodeID]
@@ -31,7 +31,7 @@ public struct ClusterRecorder: Sendable {
   private var taken = 0
 
   /// Creates a recorder that starts with the present state of the cluster.
-  public init(of cluster: Cluster) {
+  package init(of cluster: Cluster) {
     let count = cluster.machineCount
     attackers = cluster.faulty
     clients = Dictionary(
@@ -55,10 +55,10 @@ public struct ClusterRecorder: Sendable {
   mutating func add(_ fault: Fault) { faults.append(fault.effect) }
 
   /// The recorded events that weren't removed, in order.
-  public var events: [Event] { replicas.events }
+  package var events: [Event] { replicas.events }
 
   /// Removes the recorded events.
-  public mutating func removeAll() {
+  package mutating func removeAll() {
     taken += replicas.events.count
     replicas.removeAll()
   }
@@ -70,7 +70,7 @@ public struct ClusterRecorder: Sendable {
   var hasBatch: Bool { replicas.events.count >= Self.batchSize }
 
   /// Records the end of the simulation.
-  public mutating func finish(at time: Micros, with last: [Event] = []) {
+  package mutating func finish(at time: Micros, with last: [Event] = []) {
     replicas.events += last
     replicas.now = time
     replicas.record(event: .simulationEnd(events: UInt64(taken + replicas.events.count)))
@@ -84,12 +84,12 @@ public struct ClusterRecorder: Sendable {
     replicas.received(message, by: NodeID(node), from: NodeID(sender))
   }
 
-  public mutating func record(_ observations: [Observation]) {
+  package mutating func record(_ observations: [Observation]) {
     for observation in observations { record(observation) }
   }
 
   /// Records an observation. The first event has its kind; others may add details.
-  public mutating func record(_ observation: Observation) {
+  package mutating func record(_ observation: Observation) {
     let actor = NodeID(observation.node)
     replicas.now = observation.time
     switch observation.event {

@@ -60,7 +60,7 @@ public struct Observation: Sendable {
     indirect case gotReply(Reply, from: Int)
     indirect case gotAnswer(Answer, from: Int)
     /// A client's request or read finished.
-    indirect case finished(Cluster.Finished)
+    indirect case finished(FinishedCall)
     /// A client shows a receipt to a third party. It may have assembled it dishonestly.
     indirect case presented(Receipt, isForged: Bool, from: TrustedCheckpoint? = nil)
     /// A planned fault began or ended.
@@ -107,26 +107,26 @@ public struct Observation: Sendable {
 }
 
 /// A set of kinds of observation.
-public struct Watch: OptionSet, Sendable {
-  public let rawValue: UInt8
+package struct Watch: OptionSet, Sendable {
+  package let rawValue: UInt8
 
-  public init(rawValue: UInt8) { self.rawValue = rawValue }
+  package init(rawValue: UInt8) { self.rawValue = rawValue }
 
   /// Whether all of `others` are included. Each event needs this several times; the default
   /// implementation takes five calls.
-  public func contains(_ others: Watch) -> Bool { rawValue & others.rawValue == others.rawValue }
+  package func contains(_ others: Watch) -> Bool { rawValue & others.rawValue == others.rawValue }
   /// The replicas' reports, and faults of machines.
-  public static let reports = Watch(rawValue: 1)
+  package static let reports = Watch(rawValue: 1)
   /// The questions to the applications and their responses.
-  public static let seam = Watch(rawValue: 2)
+  package static let seam = Watch(rawValue: 2)
   /// The messages that replicas send.
-  public static let messages = Watch(rawValue: 4)
+  package static let messages = Watch(rawValue: 4)
   /// The messages that arrive or are lost.
-  public static let deliveries = Watch(rawValue: 8)
+  package static let deliveries = Watch(rawValue: 8)
   /// The clients' requests and their results.
-  public static let clients = Watch(rawValue: 16)
+  package static let clients = Watch(rawValue: 16)
   /// Metrics: pending requests, the application's events, and connected machines.
-  public static let figures = Watch(rawValue: 32)
+  package static let figures = Watch(rawValue: 32)
 
   /// The kinds that nothing in the simulation reacts to, and that may be processed later.
   static let records: Watch = [.deliveries, .figures]

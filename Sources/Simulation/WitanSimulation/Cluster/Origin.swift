@@ -2,16 +2,16 @@ import Witan
 
 /// The numbers at which a cluster begins. Large ones show what a network does after years, when a
 /// counter no longer fits into 16 or 32 bits.
-public struct Origin: Hashable, Sendable {
+package struct Origin: Hashable, Sendable {
   /// The block before the first one. Unless it is 0, the network runs under a successor genesis, in
   /// epoch 1.
-  public var height: UInt64 = 0
+  package var height: UInt64 = 0
   /// Unless it is 0, each member's journal ends with its view-change for this view.
-  public var view: UInt64 = 0
+  package var view: UInt64 = 0
   /// The uptime and the time of day of all clocks.
-  public var time: Micros = 0
+  package var time: Micros = 0
 
-  public init() {}
+  package init() {}
 
   /// The genesis, and the disk with which each machine starts.
   func network(after genesis: Genesis, with application: Deployment) throws -> (Genesis, Disk) {

@@ -2,11 +2,11 @@ import Witan
 import WitanEvents
 
 /// The traffic of a cluster, and the digest of its event log.
-public struct TrafficStatistics: Sendable {
+package struct TrafficStatistics: Sendable {
   /// A number of messages and their bytes.
-  public struct Traffic: Equatable, Sendable {
-    public internal(set) var messages: UInt64 = 0
-    public internal(set) var bytes: UInt64 = 0
+  package struct Traffic: Equatable, Sendable {
+    package internal(set) var messages: UInt64 = 0
+    package internal(set) var bytes: UInt64 = 0
 
     mutating func add(_ copies: Int, of size: Int) {
       messages &+= UInt64(copies)
@@ -15,21 +15,21 @@ public struct TrafficStatistics: Sendable {
   }
 
   /// The messages between replicas.
-  public private(set) var total = Traffic()
+  package private(set) var total = Traffic()
   /// The same by kind. Forwarded requests have none.
-  public private(set) var byKind: [StatementKind: Traffic] = [:]
+  package private(set) var byKind: [StatementKind: Traffic] = [:]
   /// Records the event log; nil if it isn't needed.
   var recorder: ClusterRecorder?
   /// The hash of the events that were removed from the recorder.
   private var hash = SHA256()
 
   /// The number of messages between replicas.
-  public var messages: UInt64 { total.messages }
+  package var messages: UInt64 { total.messages }
   /// The number of bytes in them.
-  public var bytes: UInt64 { total.bytes }
+  package var bytes: UInt64 { total.bytes }
 
   /// The SHA-256 of all recorded events. Equal runs have equal digests.
-  public var digest: Digest {
+  package var digest: Digest {
     var hash = hash
     recorder?.events.withUnsafeBytes { hash.update($0) }
     return hash.finish()

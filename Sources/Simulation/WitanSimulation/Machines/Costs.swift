@@ -3,24 +3,24 @@ import WitanEvents
 import WitanText
 
 /// The virtual time that a replica's work takes. See `Documentation/Test/Simulator.md`.
-public struct Costs: Hashable, Sendable {
+package struct Costs: Hashable, Sendable {
   /// Making a signature.
-  public var sign: Micros = 0
+  package var sign: Micros = 0
   /// Verifying a signature that the replica hasn't seen before.
-  public var verify: Micros = 0
+  package var verify: Micros = 0
   /// Hashing one KiB.
-  public var hash: Micros = 0
+  package var hash: Micros = 0
   /// Executing a request.
-  public var execute: Micros = 0
+  package var execute: Micros = 0
   /// Syncing the disk, unless the disk is slower.
-  public var sync: Micros = 0
+  package var sync: Micros = 0
 
   /// Work takes no time.
-  public static let free = Costs()
+  package static let free = Costs()
 
   /// Ed25519 of libsodium, SHA-256 of OpenSSL, the key-value store and a network disk, measured on
   /// a cloud machine.
-  public static let measured = Costs(
+  package static let measured = Costs(
     sign: 27, verify: 77, hash: 1, execute: 6, sync: .milliseconds(4))
 }
 
@@ -33,7 +33,7 @@ extension Costs: CustomStringConvertible {
   }
 
   /// `free`, or all prices, so that a scenario doesn't change with later measurements.
-  public var description: String {
+  package var description: String {
     guard self != .free else { return "free" }
     return Self.prices.map { "\($0.name):\(self[keyPath: $0.path])" }.joined(separator: ",")
   }

@@ -93,7 +93,7 @@ public enum Milestone: String, CaseIterable, Sendable {
 }
 
 /// A set of milestones.
-public typealias Milestones = Set<Milestone>
+package typealias Milestones = Set<Milestone>
 
 extension Set where Element == Milestone {
   /// Its members, in the order of `Milestone.allCases`.

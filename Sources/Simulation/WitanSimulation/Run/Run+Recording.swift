@@ -10,32 +10,18 @@ extension Run {
     var verdict = ReplicaRecorder()
     verdict.now = cluster.now
     for proof in proofs.dropFirst(evidence.count) { verdict.record(.evidence(proof), by: .noNode) }
-    for found in violations?.safetyFirst ?? [] {
-      verdict.record(
-        event: .violationFound(
-          found.sequence == 0 ? nil : found.sequence, instant: found.time,
-          isSafety: found.kind.isSafety), by: NodeID(found.node))
-      verdict.record(text: text(of: found))
-    }
-    if let violations { verdict.record(event: .runJudged(violations: UInt64(violations.count))) }
+    if let violations { cluster.record(violations, in: &verdict) }
     verdict.record(event: .scenarioRun(exceedsFaultBound: !scenario.isWithinFaultBound))
     verdict.record(text: scenario.description)
     return (recorded ?? []) + cluster.endRecord(with: verdict.events)
-  }
-
-  /// For example `fork in block #7 at r2, 120 ms: …`.
-  package func text(of violation: Violation) -> String {
-    let block = violation.sequence == 0 ? "" : " in block #\(violation.sequence)"
-    let node = violation.node < 0 ? "" : "\(cluster.label(of: violation.node)), "
-    let kind = violation.kind.isSafety ? violation.kind.rawValue : "stall"
-    return "\(kind)\(block) at \(node)\(Human.time(violation.time)): \(violation.detail)"
   }
 
   /// The sentence with which each view of the run opens; nil without violations.
   package func headline(for violations: [Violation], in scenario: Scenario) -> String? {
     violations.safetyFirst.first.map {
       RecordedJudgement.headline(
-        text(of: $0), isSafety: $0.kind.isSafety, exceedsFaultBound: !scenario.isWithinFaultBound)
+        cluster.text(of: $0), isSafety: $0.kind.isSafety,
+        exceedsFaultBound: !scenario.isWithinFaultBound)
     }
   }
 }
@@ -45,6 +31,25 @@ extension [Violation] {
 }
 
 extension Cluster {
+  package func record(_ violations: [Violation], in verdict: inout ReplicaRecorder) {
+    for found in violations.safetyFirst {
+      verdict.record(
+        event: .violationFound(
+          found.sequence == 0 ? nil : found.sequence, instant: found.time,
+          isSafety: found.kind.isSafety), by: NodeID(found.node))
+      verdict.record(text: text(of: found))
+    }
+    verdict.record(event: .runJudged(violations: UInt64(violations.count)))
+  }
+
+  /// For example `fork in block #7 at r2, 120 ms: …`.
+  package func text(of violation: Violation) -> String {
+    let block = violation.sequence == 0 ? "" : " in block #\(violation.sequence)"
+    let node = violation.node < 0 ? "" : "\(label(of: violation.node)), "
+    let kind = violation.kind.isSafety ? violation.kind.rawValue : "stall"
+    return "\(kind)\(block) at \(node)\(Human.time(violation.time)): \(violation.detail)"
+  }
+
   /// `r1` for a replica, `r1′` for its twin, `c0` for a client.
   package func label(of node: Int) -> String {
     let names = configuration.names

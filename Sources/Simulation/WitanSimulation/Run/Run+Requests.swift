@@ -5,30 +5,30 @@ import WitanEvents
 /// The requests and reads that the clients of a run send.
 extension Run {
   /// The load that clients generate.
-  public struct Load: Sendable {
+  package struct Load: Sendable {
     /// The number of operations in a request.
-    public var operations = 1
+    package var operations = 1
     /// The number of requests and reads that each client has at once.
-    public var calls = 1
+    package var calls = 1
     /// The maximum number of requests.
-    public var asks = UInt64.max
+    package var asks = UInt64.max
     /// The number of keys, at most 256. With few keys, concurrent requests conflict.
-    public var keys: UInt64 = 8
+    package var keys: UInt64 = 8
     /// The share of reads: of the latest state, of a certified one, and of events.
-    public var reads = 0.25
+    package var reads = 0.25
     /// The number of bytes in a value, at least eight. Each value is unique, so that reads identify
     /// the write.
-    public var valueSize = 32
+    package var valueSize = 32
     /// If given, the first value of a quarter of the requests has this size.
-    public var largeValueSize: Int?
+    package var largeValueSize: Int?
     /// The time after which a client abandons a request; nil is never.
-    public var clientTimeout: Micros?
+    package var clientTimeout: Micros?
     /// The number of blocks for which a client pauses after each request. The first client never
     /// pauses.
-    public var rest: UInt64 = 0
+    package var rest: UInt64 = 0
 
     /// Requests with one operation, and a quarter of reads.
-    public init() {}
+    package init() {}
   }
 
   mutating func wakeRested() {

@@ -3,20 +3,20 @@ import Witan
 /// Runs a scenario from its start to the verdict.
 extension Run {
   /// The outcome of a scenario.
-  public struct Outcome: Sendable {
+  package struct Outcome: Sendable {
     /// Whether all blocks were decided within the limit, all pending requests executed afterwards,
     /// and no bound on progress exceeded.
-    public let isLive: Bool
+    package let isLive: Bool
     /// The time at which the last block was decided; nil if the limit came first.
-    public let decidedAt: Micros?
+    package let decidedAt: Micros?
     /// The reason why no more progress can be demanded in the end.
-    public let noProgressReason: NoProgressReason?
+    package let noProgressReason: NoProgressReason?
     /// An explanation of what the cluster waits for in the end; nil if it waits for nothing.
-    public let diagnosis: Diagnosis?
+    package let diagnosis: Diagnosis?
   }
 
   /// Creates a run for a scenario. With `keepsHistory`, ``StateChecker`` keeps all agreed blocks.
-  public init(
+  package init(
     _ scenario: Scenario, isChecked: Bool = true, keepsLog: Bool = true,
     keepsHistory: Bool = false
   ) throws {
@@ -35,7 +35,7 @@ extension Run {
   }
 
   /// The evidence that correct replicas reported, and that of an audit against others.
-  public var proofs: [Evidence] {
+  package var proofs: [Evidence] {
     let reported = evidence
     let audited = oracle.accountability.verdict?.evidence ?? []
     return reported
@@ -44,7 +44,7 @@ extension Run {
 
   /// The throughput until the target was decided, or until now if it wasn't. The wait for planned
   /// faults to end doesn't count.
-  public var blocksPerSecond: Double? {
+  package var blocksPerSecond: Double? {
     let span = targetDecidedAt ?? cluster.now
     return span > 0
       ? Double(min(decidedFinally, target).distance(after: cluster.genesis.firstHeight)) * 1e6
@@ -52,13 +52,13 @@ extension Run {
   }
 
   /// Stops the clients.
-  public mutating func stopAsking() { isAsking = false }
+  package mutating func stopAsking() { isAsking = false }
 
   /// Runs a scenario to its end: until all blocks are decided or the time is up, then without new
   /// requests until the last fault is over, and then until all pending requests are executed.
   ///
   /// Faults that end after the limit, or never, stay in place.
-  public mutating func complete(
+  package mutating func complete(
     _ scenario: Scenario, onDecision: (DecidedBlock) -> Void = { _ in },
     onObservations: ([Observation]) -> Void = { _ in }, unless isCancelled: () -> Bool = { false }
   ) -> Outcome {
@@ -83,7 +83,7 @@ extension Run {
   }
 
   /// Runs a scenario up to a time, as ``complete(_:onDecision:onObservations:unless:)`` would.
-  public mutating func advance(
+  package mutating func advance(
     _ scenario: Scenario, until instant: Micros,
     onObservations: ([Observation]) -> Void = { _ in }
   ) {

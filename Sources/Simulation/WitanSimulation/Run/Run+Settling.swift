@@ -2,7 +2,7 @@ import Witan
 
 extension Run {
   /// The treatment of the faults when a run is brought to rest.
-  public enum Rest: Sendable {
+  package enum Rest: Sendable {
     /// They end: links are repaired, and machines resumed or restarted. Byzantine replicas stay.
     case healed
     /// They stay as they are.
@@ -10,20 +10,20 @@ extension Run {
   }
 
   /// The state of a run after all faults have ended.
-  public struct Settlement: Sendable {
+  package struct Settlement: Sendable {
     /// Whether all connected correct members executed all pending requests.
-    public let isSettled: Bool
+    package let isSettled: Bool
     /// The time that was allowed.
-    public let bound: ProgressBound
+    package let bound: ProgressBound
     /// The reason why no progress could be demanded.
-    public let noProgressReason: NoProgressReason?
+    package let noProgressReason: NoProgressReason?
     /// An explanation of what the cluster waits for, if it didn't come to rest.
-    public let diagnosis: Diagnosis?
+    package let diagnosis: Diagnosis?
   }
 
   /// Stops the clients, and waits until all pending requests are executed. Exceeding the bound is a
   /// violation, unless no progress can be demanded. `span` replaces the computed bound.
-  public mutating func settle(
+  package mutating func settle(
     _ rest: Rest, within span: Micros? = nil, onDecision: (DecidedBlock) -> Void = { _ in },
     onObservations: ([Observation]) -> Void = { _ in }
   ) -> Settlement {
@@ -92,7 +92,8 @@ extension Run {
   /// can't change the view; the client must send the request to the others as well.
   ///
   /// Requests of faulty replicas don't count, since they may never end. Neither do those that they
-  /// forward, until they are admitted: a request that was declined can be forwarded again and again.
+  /// forward, until they are admitted: a request that was declined can be forwarded again and
+  /// again.
   private func isAtRest(_ connections: Connections, _ goal: SequenceNumber) -> Bool {
     let hostile = cluster.hostileKeys
     let faulty = cluster.corrupted.map(cluster.name(of:))

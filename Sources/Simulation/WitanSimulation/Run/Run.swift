@@ -11,38 +11,20 @@ import WitanEvents
 /// run.run(until: .seconds(60)) { block in print(block.sequence, block.finality) }
 /// print(run.isSafe, run.isDone, run.violations, run.diagnosis)
 /// ```
-public struct Run: Sendable {
-  /// A block executed by a quorum of correct members.
-  public struct DecidedBlock: Sendable {
-    public let block: Block
-    public var sequence: SequenceNumber { block.header.height }
-    public var digest: Digest { block.digest }
-    public var proposer: ReplicaID { block.header.proposer }
-    /// The view in which it was decided.
-    public let view: View
-    /// The time at which a quorum had executed it.
-    public let time: Micros
-    /// The time since its proposal.
-    public let finality: Micros
-    /// The number of requests that ran.
-    public let requests: Int
-    /// The members that committed to it, by the first certificate of a correct machine.
-    public let voters: [ReplicaID]
-  }
-
+package struct Run: Sendable {
   /// The behaviour of a faulty machine, and its consequences.
-  public struct Culprit: Sendable {
-    public let machine: Int
+  package struct Culprit: Sendable {
+    package let machine: Int
     /// Its replica ID.
-    public let name: ReplicaID
+    package let name: ReplicaID
     /// The number of messages sent, by kind.
-    public internal(set) var sent: [StatementKind: UInt64] = [:]
+    package internal(set) var sent: [StatementKind: UInt64] = [:]
     /// The number of times that correct replicas suspected it as the leader.
-    public internal(set) var suspicions: UInt64 = 0
+    package internal(set) var suspicions: UInt64 = 0
     /// The number of its messages that correct replicas rejected as proof of a fault.
-    public internal(set) var refusals: UInt64 = 0
+    package internal(set) var refusals: UInt64 = 0
     /// The time of the first reported evidence.
-    public internal(set) var convictedAt: Micros?
+    package internal(set) var convictedAt: Micros?
   }
 
   private struct Progress: Sendable {
@@ -54,34 +36,34 @@ public struct Run: Sendable {
   }
 
   /// The cluster. Inject adversaries and faults here.
-  public var cluster: Cluster
-  public var oracle: Oracle
+  package var cluster: Cluster
+  package var oracle: Oracle
   /// The last block to decide.
-  public let target: SequenceNumber
-  public let load: Load
+  package let target: SequenceNumber
+  package let load: Load
   /// Whether the checkers observe the run.
-  public let isChecked: Bool
+  package let isChecked: Bool
   /// The views that correct replicas entered after the first one of an epoch.
-  public private(set) var viewChanges: Set<ViewID> = []
+  package private(set) var viewChanges: Set<ViewID> = []
   /// The views that correct replicas asked for because they suspected the leader.
-  public private(set) var suspicions: Set<ViewID> = []
+  package private(set) var suspicions: Set<ViewID> = []
   /// The time from each block's proposal to its execution by a quorum of correct members.
-  public private(set) var finalities: [Micros] = []
+  package private(set) var finalities: [Micros] = []
   /// The latencies of requests, and the times without progress.
-  public private(set) var waits = ClientWaits()
+  package private(set) var waits = ClientWaits()
   /// The time at which a quorum had executed the target.
-  public private(set) var targetDecidedAt: Micros?
+  package private(set) var targetDecidedAt: Micros?
   /// The last sequence number executed by a quorum.
-  public private(set) var decidedFinally: SequenceNumber = 0
+  package private(set) var decidedFinally: SequenceNumber = 0
   /// The time of its execution.
-  public private(set) var lastDecision: Micros?
+  package private(set) var lastDecision: Micros?
   /// The milestones reached; nil if they aren't needed.
   var milestones: MilestoneWatch?
 
   /// The number of claims in the blocks that a quorum executed.
-  public private(set) var claims = 0
+  package private(set) var claims = 0
   /// The behaviour of the faulty machines.
-  public private(set) var culprits: [Culprit] = []
+  package private(set) var culprits: [Culprit] = []
   private var indexes: [Int: Int] = [:]
   private var corruptions = 0
   private var members: Membership
@@ -117,7 +99,7 @@ public struct Run: Sendable {
   private(set) var hasFound = false
 
   /// Creates a run until `blocks` blocks are decided. Without checks it only counts.
-  public init(
+  package init(
     _ configuration: Cluster.Configuration, blocks: UInt64, load: Load = Load(),
     isChecked: Bool = true
   ) throws {
@@ -143,10 +125,10 @@ public struct Run: Sendable {
   // MARK: Results
 
   /// Whether every running correct member has executed the target.
-  public var isDone: Bool { executedByAwaited >= target }
+  package var isDone: Bool { executedByAwaited >= target }
 
   /// The number of blocks executed by every running correct member.
-  public var decided: SequenceNumber {
+  package var decided: SequenceNumber {
     SequenceNumber(executedByAwaited.distance(after: cluster.genesis.firstHeight))
   }
 
@@ -155,19 +137,19 @@ public struct Run: Sendable {
   }
 
   /// Whether no safety violation was found.
-  public var isSafe: Bool { oracle.isSafe }
+  package var isSafe: Bool { oracle.isSafe }
 
   /// The violations, by time.
-  public var violations: [Violation] { oracle.violations }
+  package var violations: [Violation] { oracle.violations }
 
   /// The evidence of equivocation that correct replicas reported.
-  public var evidence: [Evidence] { oracle.accountability.evidence }
+  package var evidence: [Evidence] { oracle.accountability.evidence }
 
   /// An explanation of what the cluster currently waits for.
-  public var diagnosis: Diagnosis { Diagnosis(of: cluster) }
+  package var diagnosis: Diagnosis { Diagnosis(of: cluster) }
 
   /// The reason why no progress can currently be demanded; nil if it can.
-  public var noProgressReason: NoProgressReason? { NoProgressReason(for: cluster) }
+  package var noProgressReason: NoProgressReason? { NoProgressReason(for: cluster) }
 
   private func isAwaited(_ node: Int) -> Bool {
     oracle.context.isCorrect(node) && cluster.machines[node].isUp
@@ -178,7 +160,7 @@ public struct Run: Sendable {
 
   /// Runs until all blocks are decided or the time is up. The callbacks receive each decided block
   /// and all observations.
-  public mutating func run(
+  package mutating func run(
     until limit: Micros, onDecision: (DecidedBlock) -> Void = { _ in },
     onObservations: ([Observation]) -> Void = { _ in }, unless isCancelled: () -> Bool = { false }
   ) {
@@ -195,7 +177,7 @@ public struct Run: Sendable {
   }
 
   /// Runs until a time, regardless of decisions.
-  public mutating func pass(
+  package mutating func pass(
     until moment: Micros, onDecision: (DecidedBlock) -> Void = { _ in },
     onObservations: ([Observation]) -> Void = { _ in }
   ) {
@@ -209,7 +191,7 @@ public struct Run: Sendable {
   /// Processes the next event; returns false if there is none. Mere records may be reported later,
   /// by ``processObservations(onDecision:onObservations:)``.
   @discardableResult
-  public mutating func step(
+  package mutating func step(
     onDecision: (DecidedBlock) -> Void = { _ in },
     onObservations: ([Observation]) -> Void = { _ in }
   ) -> Bool {
@@ -222,7 +204,7 @@ public struct Run: Sendable {
   }
 
   /// Processes all pending observations.
-  public mutating func processObservations(
+  package mutating func processObservations(
     onDecision: (DecidedBlock) -> Void = { _ in },
     onObservations: ([Observation]) -> Void = { _ in }
   ) {

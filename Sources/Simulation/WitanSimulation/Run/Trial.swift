@@ -11,7 +11,7 @@ public struct Trial: Sendable {
   public let scenario: Scenario
   /// The violations, by time.
   public let violations: [Violation]
-  public let reached: Milestones
+  package let reached: Milestones
 
   /// The number of blocks that every correct member had executed when the clients stopped.
   public let decided: SequenceNumber
@@ -24,7 +24,7 @@ public struct Trial: Sendable {
   public let checkers: [any Checker]
 
   /// The blocks that were decided until the clients stopped, in order.
-  public let blocks: [Run.DecidedBlock]
+  public let blocks: [DecidedBlock]
   /// The run as it ended.
   package let run: Run
 
@@ -56,7 +56,7 @@ public struct Trial: Sendable {
 
     run.milestones = MilestoneWatch(of: run.cluster)
     run.watchProgress(in: scenario)
-    var blocks: [Run.DecidedBlock] = []
+    var blocks: [DecidedBlock] = []
     run.run(until: scenario.limit, onDecision: { blocks.append($0) })
     self.blocks = blocks
     decided = run.decided

@@ -34,7 +34,7 @@ public struct Scenario: Hashable, Sendable {
   }
 
   /// The way in which frames reach a host.
-  public enum Delivery: String, CaseIterable, Sendable {
+  package enum Delivery: String, CaseIterable, Sendable {
     /// In the order of arrival. Each is verified once for all receivers, which is faster.
     case direct
     /// As bytes through the host's `Inbox`, with several checks at once, as on a node.
@@ -43,7 +43,7 @@ public struct Scenario: Hashable, Sendable {
     case automatic
 
     /// In an inbox each receiver decodes and verifies each frame, which is slow in large clusters.
-    public static let inboxLimit = 16
+    package static let inboxLimit = 16
   }
 
   /// The comment at the beginning of the text.
@@ -69,8 +69,8 @@ public struct Scenario: Hashable, Sendable {
   /// have ended.
   public var sustain: Micros = 0
   public var start = Start.genesis
-  public var origin = Origin()
-  public var delivery = Delivery.automatic
+  package var origin = Origin()
+  package var delivery = Delivery.automatic
   /// The share of requests of which the application accepts only one in a block.
   public var exclusive = 0.0
   /// The quality of all links.
@@ -133,7 +133,7 @@ public struct Scenario: Hashable, Sendable {
   /// The duration of a disk's sync.
   public var sync: Micros = 0
   /// The time that signing, verification, hashing, execution and syncs take.
-  public var costs = Costs.free
+  package var costs = Costs.free
   /// The number of cores of each machine. Requires costs.
   public var cores = 4
   /// The virtual time after which the run is stopped.
@@ -166,7 +166,7 @@ public struct Scenario: Hashable, Sendable {
   }
 
   /// The configuration of the cluster.
-  public var configuration: Cluster.Configuration {
+  package var configuration: Cluster.Configuration {
     var configuration = Cluster.Configuration(replicas: replicas, seed: seed)
     configuration.reserve = reserve
     configuration.followers = followers

@@ -27,7 +27,7 @@ extension Tactic: CustomStringConvertible {
   /// The first word of its text.
   package var verb: String { String(description.prefix { $0 != " " }) }
 
-  public var description: String {
+  package var description: String {
     switch self {
     case .omit(let kinds): "omit \(kinds)"
     case .ignore(let kinds): "ignore \(kinds)"

@@ -2,7 +2,7 @@ import Witan
 
 /// One way to deviate from the protocol. With its conditions it is a rule (an ``AdversaryRole``),
 /// and the rules of a machine are its strategy. See `Documentation/Test/Fuzzing.md`.
-public enum Tactic: Hashable, Sendable {
+package enum Tactic: Hashable, Sendable {
   /// Doesn't send these messages.
   case omit(MessageKinds)
   /// Hides these messages from its own replica. The coalition still knows them.
@@ -29,7 +29,7 @@ public enum Tactic: Hashable, Sendable {
   case censor
 
   /// A change of one field of a message.
-  public enum Alteration: String, CaseIterable, Sendable {
+  package enum Alteration: String, CaseIterable, Sendable {
     case nextView = "next-view"
     case previousView = "previous-view"
     case nextSequence = "next-sequence"
@@ -39,7 +39,7 @@ public enum Tactic: Hashable, Sendable {
   }
 
   /// A choice among messages or certificates for the same place.
-  public enum Age: String, CaseIterable, Sendable {
+  package enum Age: String, CaseIterable, Sendable {
     case oldest, latest
   }
 

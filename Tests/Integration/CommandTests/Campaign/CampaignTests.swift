@@ -157,7 +157,7 @@ struct CampaignTests {
   }
 
   @Test func `states that weren't reached are listed`() {
-    #expect(campaign("--count 1").output.contains(#/false-state +never/#))
+    #expect(campaign("--count 1 --details").output.contains(#/false-state +never/#))
   }
 }
 

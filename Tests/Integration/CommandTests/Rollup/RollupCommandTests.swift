@@ -91,7 +91,7 @@ struct RollupCommandTests {
 
   @Test func `runs of empty slots are counted by length`() {
     let session = Session(line: "rollup --preset local --offline-sequencers 4 --epochs 2")
-    #expect(session.output.contains("\nslots in a row without a block  8 (1×)\n"))
+    #expect(session.output.contains(" 8 slots without a block\n"))
   }
 
   @Test func `queries refuse what a recording doesn't have`() throws {

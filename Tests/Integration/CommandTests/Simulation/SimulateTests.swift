@@ -172,7 +172,7 @@ struct SimulateTests {
   }
 
   @Test func `the counts of messages add up to the total`() throws {
-    let text = Session(line: "simulate --crash 0@1s..4s").output
+    let text = Session(line: "simulate --crash 0@1s..4s --details").output
     let table = try #require(text.split(separator: "\n\n").last { $0.hasPrefix("messages") })
     var counts: [String: Int] = [:]
     for line in table.split(separator: "\n").dropFirst() {

@@ -6,14 +6,6 @@ extension Format {
   static let claims: [Format] = [
     Format(Claim.self, examples: [try Example.claim.claim]),
     Format(SignedClaim.self, examples: [try Example.claim]),
-    Format(
-      ClaimBatch.self,
-      examples: [
-        ClaimBatch(
-          previous: Example.network.chain, timestamp: 1, claims: [try Example.claim],
-          proposer: Example.network.client(0), chain: Example.network.chain)
-      ]),
-
     Format(FalseVote.self, examples: [Example.falseVote]),
     Format(BlockExcerpt.self, examples: [Example.falseVote.block]),
     Format(

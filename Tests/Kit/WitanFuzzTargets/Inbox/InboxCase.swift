@@ -13,7 +13,7 @@ struct InboxCase: DrawnCase {
 
   private enum Step: Sendable {
     /// Adds a number of frames of equal size.
-    case send(Inbox<Int>.Source, bytes: Int, times: Int)
+    case send(FrameSource, bytes: Int, times: Int)
     /// Removes frames.
     case take(Int)
     /// Charges a replica for a rejected frame.

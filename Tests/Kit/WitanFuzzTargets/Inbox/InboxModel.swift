@@ -3,7 +3,7 @@ import Witan
 /// A model of the inbox with plain lists. It checks the guarantees to each sender, and nothing
 /// about the implementation.
 struct InboxModel {
-  typealias Source = Inbox<Int>.Source
+  typealias Source = FrameSource
 
   /// Senders that take turns. All replicas that aren't members share a lane.
   private enum Lane: Hashable { case member(ReplicaID), strangers, client(UInt64) }

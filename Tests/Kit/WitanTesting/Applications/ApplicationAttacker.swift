@@ -23,7 +23,7 @@ final class ApplicationAttacker<App: ReplicatedApplication>: Sendable {
 
   private var isUpgrade: Bool { App.Former.self != NoApplication.self }
 
-  private static var kinds: [String] { Kinds<App.Command>().names }
+  private static var kinds: [String] { Coverage<App>().names }
 
   init(
     _ make: @escaping @Sendable () -> App,
@@ -54,7 +54,7 @@ final class ApplicationAttacker<App: ReplicatedApplication>: Sendable {
     }
     if let unknown = checks.excused.first(where: { !Self.kinds.contains($0) }) {
       throw Diagnostic(
-        "\(unknown.quoted) isn't a command",
+        "\(unknown.quoted) isn't a command, event or alarm",
         remedy: "give one of \(Self.kinds.joined(separator: ", "))")
     }
   }
@@ -80,20 +80,17 @@ final class ApplicationAttacker<App: ReplicatedApplication>: Sendable {
       try check(&$0, choose, in: .alone)
     }
     guard report.failures.isEmpty, options.replay == nil else { return report }
-    let lines = summary(ofLists: report.cases, rareBelow: least)
-    let idle = coverage.withLock { $0.idleCommands }.filter { !checks.excused.contains($0) }
+    let lines = summary(ofLists: report.cases)
+    let untested = rare(below: least)
     options.endRound = { _ in false }
     // A process that serves cases of the second property has skipped the first.
-    if idle.isEmpty || report.cases == 0 {
+    if untested.isEmpty || report.cases == 0 {
       options.cases = (options.cases + 3) / 4 + 1
       report = await property("in a cluster", options) { [self] in
         try check(&$0, choose, in: .cluster)
       }
     } else {
-      report.fail(
-        "never succeeded, and so wasn't tested: \(idle.joined(separator: ", ")). Run more cases, add the client that may "
-          + "send it, give `.examples`, choose its arguments in a closure, or pass `.mayNeverSucceed(\"\(idle[0])\")`"
-      )
+      report.fail(Coverage<App>.advice(for: untested, below: least, hasClosure: choose != nil))
     }
     report.distribution = lines
     return report
@@ -143,13 +140,9 @@ final class ApplicationAttacker<App: ReplicatedApplication>: Sendable {
     FileHandle.standardError.write(Data("\(line)\n".utf8))
   }
 
-  private func summary(ofLists count: Int, rareBelow often: Int) -> [String] {
-    let rare = rare(below: often)
-    return [
-      "alone, \(count) lists of steps reached \(exploration.withLock { $0.situations }) situations:"
-    ]
+  private func summary(ofLists count: Int) -> [String] {
+    ["alone, \(count) lists of steps reached \(exploration.withLock { $0.situations }) situations:"]
       + coverage.withLock { $0.lines }
-      + (rare.isEmpty ? [] : ["rare, and so hardly tested: \(rare.joined(separator: ", "))"])
   }
 
   // MARK: Cases

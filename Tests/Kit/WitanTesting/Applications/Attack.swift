@@ -2,7 +2,7 @@ import Testing
 
 /// Tests an application with random commands of named clients: first alone, then on 4 to 13 replicas
 /// under random faults and Byzantine behaviour. Records an issue for the first failure, and if a kind of
-/// command never succeeds.
+/// command, event or alarm stays rare.
 ///
 /// ```swift
 /// let (admin, ada) = (TestClient("admin"), TestClient("ada"))
@@ -16,13 +16,12 @@ import Testing
 ///
 /// - Parameters:
 ///   - application: The expression is evaluated for each run.
-///   - step: Chooses the next step in a state. By default steps are like ``Sandbox/randomStep(_:)``, and
-///     refused ones are tried again with other fields.
+///   - step: Chooses the next step in a state, or returns nil to leave it to the attack.
 public func attack<App: ReplicatedApplication>(
   _ application: @autoclosure @escaping @Sendable () -> App,
   clients: [TestClient] = ["ada", "bob", "eve"], _ checks: Check<App>...,
   sourceLocation: SourceLocation = #_sourceLocation,
-  step: (@Sendable (inout Draw, Sandbox<App>) throws -> Step<App>)? = nil
+  step: (@Sendable (inout Draw, Sandbox<App>) throws -> Step<App>?)? = nil
 ) async throws {
   try await ApplicationAttacker(application, clients, checks, at: sourceLocation).search(
     step
@@ -49,7 +48,7 @@ public func examineAttack<App: ReplicatedApplication>(
   _ application: @autoclosure @escaping @Sendable () -> App,
   clients: [TestClient] = ["ada", "bob", "eve"], _ checks: Check<App>...,
   sourceLocation: SourceLocation = #_sourceLocation,
-  step: (@Sendable (inout Draw, Sandbox<App>) throws -> Step<App>)? = nil
+  step: (@Sendable (inout Draw, Sandbox<App>) throws -> Step<App>?)? = nil
 ) async throws -> PropertyReport {
   try await ApplicationAttacker(application, clients, checks, at: sourceLocation).search(
     step)

@@ -89,8 +89,8 @@ public struct Check<App: ReplicatedApplication>: Sendable {
     Self { $0.examples += commands }
   }
 
-  /// Cases of the command that needn't succeed in this attack, by name.
-  public static func mayNeverSucceed(_ cases: String...) -> Self { Self { $0.excused += cases } }
+  /// Commands, events and alarms that this attack needn't reach often, by the names in its report: `"release"`, `"event filled"`.
+  public static func mayBeRare(_ names: String...) -> Self { Self { $0.excused += names } }
 
   /// Several checks as one, to share them between tests.
   public static func all(_ checks: Self...) -> Self {

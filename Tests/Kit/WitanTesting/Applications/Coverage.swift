@@ -23,12 +23,30 @@ struct Coverage<App: ReplicatedApplication> {
   private let otherNames =
     Kinds<App.Event>().names.map { "event \($0)" } + Kinds<App.Alarm>().names.map { "alarm \($0)" }
 
-  var idleCommands: [String] { commandNames.filter { commands[$0]?.succeeded ?? 0 == 0 } }
+  var names: [String] { commandNames + otherNames }
 
   /// The kinds that have occurred fewer times.
   func rare(below often: Int) -> [String] {
     commandNames.filter { commands[$0]?.succeeded ?? 0 < often }
       + otherNames.filter { others[$0] ?? 0 < often }
+  }
+
+  /// The failure of an attack in which these kinds stayed rare.
+  static func advice(for rare: [String], below often: Int, hasClosure: Bool) -> String {
+    let command = rare.first(where: Kinds<App.Command>().names.contains) ?? "command"
+    return """
+      rare, and so hardly tested: \(rare.joined(separator: ", ")). Each must occur at least \(often) times.
+      List all keys with special rights in `clients`, and \(hasClosure ? "extend the" : "add a") closure that leads there:
+
+          try await attack(\(App.self)(…), …) { draw, state in
+            // Leave some steps to the attack, which also tries hostile values.
+            guard draw.chance(0.7), let client = draw.pick(state.clients) else { return nil }
+            // First create what is missing in `state`. Then take it to its next stage, with a few small values.
+            return Step(by: client, .\(command)(…))
+          }
+
+      To accept that instead, pass `.mayBeRare(\(rare.map(\.debugDescription).joined(separator: ", ")))`.
+      """
   }
 
   var lines: [String] {

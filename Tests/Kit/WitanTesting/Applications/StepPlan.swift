@@ -1,6 +1,6 @@
 /// Chooses the steps of one list: first a known way to some situation, and then new ones.
 struct StepPlan<App: ReplicatedApplication> {
-  typealias Chooser = @Sendable (inout Draw, Sandbox<App>) throws -> Step<App>
+  typealias Chooser = @Sendable (inout Draw, Sandbox<App>) throws -> Step<App>?
 
   private var beginning: ArraySlice<Step<App>>
   /// The test's own closure.
@@ -48,8 +48,9 @@ struct StepPlan<App: ReplicatedApplication> {
       count += 1
       refused = afterRefusal ? refused + [retry.kind] : []
       guard count <= length else { return nil }
-      if let choose {
-        step = try choose(&draw, state)
+      if let chosen = try choose?(&draw, state) {
+        retry = (nil, 0)
+        step = chosen
       } else {
         retry = (pickKind(in: state, &draw), 5)
         step = try state.randomStep(ofKind: retry.kind, &draw)

@@ -105,10 +105,10 @@ public struct Economy: Equatable, Sendable, CanonicalAsCBOR {
 }
 
 /// Division of a reward by weight.
-package enum RewardShares {
+public enum RewardShares {
   /// Splits a sum in proportion to weights. The shares add up to the sum, and each is within one
   /// unit of its exact value, because rounding errors carry over to the next share.
-  package static func split(_ sum: Amount, by weights: [UInt64]) -> [Amount] {
+  public static func split(_ sum: Amount, by weights: [UInt64]) -> [Amount] {
     let total = weights.reduce(UInt128(0)) { $0 + UInt128($1) }
     guard total > 0 else { return weights.map { _ in 0 } }
     var shares: [Amount] = []

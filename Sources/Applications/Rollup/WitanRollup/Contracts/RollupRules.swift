@@ -19,7 +19,7 @@ public struct RollupRules: Equatable, Sendable {
   /// The number of epochs for which a stake is held after its validator left.
   public var graceEpochs: UInt64 = 2
   /// Off in studies that only count their transactions, and so have no state to prove.
-  package var verifiesStates = true
+  public var verifiesStates = true
   /// The number of whole epochs without a block after which absent validators are no longer drawn.
   public var idleEpochs: UInt64 = 2
   /// The proposer's reward when its block becomes pending.

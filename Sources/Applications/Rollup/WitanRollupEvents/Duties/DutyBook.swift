@@ -78,7 +78,7 @@ public struct DutyBook: EventView {
   }
 
   /// The L1 rule that refuses a block without available effects.
-  package static let effectsUnavailable: UInt8 = 11
+  public static let effectsUnavailable: UInt8 = 11
 
   /// Whether the oldest epoch should be forgotten to keep `memory` epochs besides the present one.
   func isCrowded(by memory: Int) -> Bool {

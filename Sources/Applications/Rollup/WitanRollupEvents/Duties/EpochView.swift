@@ -2,16 +2,16 @@ import Witan
 import WitanEvents
 
 /// A validator's duties in a slot, and whether it fulfilled them.
-package struct DutyResult: OptionSet, Sendable {
-  package let rawValue: UInt8
+public struct DutyResult: OptionSet, Sendable {
+  public let rawValue: UInt8
 
-  package init(rawValue: UInt8) { self.rawValue = rawValue }
+  public init(rawValue: UInt8) { self.rawValue = rawValue }
 
-  package static let attested = DutyResult(rawValue: 1)
-  package static let missedAttestation = DutyResult(rawValue: 2)
-  package static let proposed = DutyResult(rawValue: 4)
-  package static let missedProposal = DutyResult(rawValue: 8)
-  package static let attestationDue = DutyResult(rawValue: 16)
+  public static let attested = DutyResult(rawValue: 1)
+  public static let missedAttestation = DutyResult(rawValue: 2)
+  public static let proposed = DutyResult(rawValue: 4)
+  public static let missedProposal = DutyResult(rawValue: 8)
+  public static let attestationDue = DutyResult(rawValue: 16)
   /// Signs that the validator was online.
   static let activity: DutyResult = [.attested, .proposed]
 
@@ -22,7 +22,8 @@ package struct DutyResult: OptionSet, Sendable {
 
 /// The duties of a committee in an epoch, as one node saw them or as they really were.
 ///
-/// * A proposer doesn't have to attest in its own slot. It fulfilled its duty if the node received the
+/// * A proposer doesn't have to attest in its own slot. It fulfilled its duty if the node received
+/// the
 ///   block from peers or from L1, whether or not enough members attested to it.
 /// * An attestation is due only if the node received exactly one block, and that block is valid.
 /// * The node reports no miss in a slot during which it was offline for some of the time.
@@ -83,7 +84,7 @@ public struct EpochView: Sendable {
     }
   }
 
-  package func result(ofSeat seat: Int, inSlot slot: Int) -> DutyResult {
+  public func result(ofSeat seat: Int, inSlot slot: Int) -> DutyResult {
     results[slot * members.count + seat]
   }
 
@@ -134,7 +135,7 @@ extension EpochView.Member {
 extension [EpochView] {
   /// The attestation duties of each validator in all of these epochs, the largest share of misses
   /// first.
-  package var totals: [EpochView.Member] {
+  public var totals: [EpochView.Member] {
     var totals: [NodeID: EpochView.Member] = [:]
     for member in flatMap(\.members) {
       var total = totals[member.validator] ?? .init(validator: member.validator)

@@ -11,7 +11,7 @@ extension Inactivity.Entry {
     return "0x" + (digits.utf8.count < 2 ? "0" : "") + digits
   }
 
-  package var json: JSON {
+  public var json: JSON {
     [
       "address": .string(address),
       "lastBlockProposedAt": .optional(lastBlockProposedAt) { .string($0.date) },

@@ -66,6 +66,6 @@ public struct NamedModel: Sendable {
     },
   ]
 
-  private static let round = Number(unit: "slots a round", range: 1...100_000, usual: 100)
+  private static let round = Number(unit: "slots a round", range: 1...100_000, usual: 8)
   private static let half = Number(unit: "epochs to lose half", range: 1...1_000_000, usual: 50)
 }

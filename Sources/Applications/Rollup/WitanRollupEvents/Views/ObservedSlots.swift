@@ -36,7 +36,7 @@ public struct ObservedSlots: EventView {
 
   public func epoch(of slot: UInt32) -> UInt64? { epochs.last(upTo: slot)?.number }
 
-  package var epochNumbers: [UInt64] { epochs.elements.map(\.number) }
+  public var epochNumbers: [UInt64] { epochs.elements.map(\.number) }
 
   public mutating func add(_ event: Event) {
     let slot = event.slot

@@ -1,9 +1,9 @@
 /// A dictionary with slots as keys, sorted by slot.
-package struct SlotTable<Element: Sendable>: Sendable {
-  package private(set) var slots: [UInt32] = []
-  package private(set) var elements: [Element] = []
+public struct SlotTable<Element: Sendable>: Sendable {
+  public private(set) var slots: [UInt32] = []
+  public private(set) var elements: [Element] = []
 
-  package init() {}
+  public init() {}
 
   /// The index of a slot, or where it would be inserted. Most lookups are for the last slots.
   private func index(of slot: UInt32) -> Int {
@@ -18,12 +18,12 @@ package struct SlotTable<Element: Sendable>: Sendable {
     return low
   }
 
-  package subscript(slot: UInt32) -> Element? {
+  public subscript(slot: UInt32) -> Element? {
     let index = index(of: slot)
     return index < slots.count && slots[index] == slot ? elements[index] : nil
   }
 
-  package subscript(slot: UInt32, default element: @autoclosure () -> Element) -> Element {
+  public subscript(slot: UInt32, default element: @autoclosure () -> Element) -> Element {
     get { self[slot] ?? element() }
     _modify {
       let index = index(of: slot)
@@ -36,13 +36,13 @@ package struct SlotTable<Element: Sendable>: Sendable {
   }
 
   /// The element of the last slot up to this one.
-  package func last(upTo slot: UInt32) -> Element? {
+  public func last(upTo slot: UInt32) -> Element? {
     let index = index(of: slot)
     if index < slots.count, slots[index] == slot { return elements[index] }
     return index > 0 ? elements[index - 1] : nil
   }
 
-  package mutating func forget(before slot: UInt32) {
+  public mutating func forget(before slot: UInt32) {
     guard let first = slots.first, first < slot else { return }
     let count = index(of: slot)
     slots.removeFirst(count)

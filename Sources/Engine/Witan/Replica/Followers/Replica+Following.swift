@@ -45,7 +45,7 @@ struct Following: Sendable {
 extension Replica {
   /// Whether this replica gets its blocks from its sources, and takes no part in the agreement.
   @inline(__always)
-  public var isFollower: Bool { !following.sources.isEmpty && !lineage.hasMember(id) }
+  package var isFollower: Bool { !following.sources.isEmpty && !lineage.hasMember(id) }
 
   /// The source that was heard last, or nil if all have been silent for a while.
   package var activeSource: ReplicaID? {

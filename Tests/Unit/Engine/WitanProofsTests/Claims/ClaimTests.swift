@@ -73,22 +73,9 @@ struct ClaimTests {
     }
   }
 
-  @Test func `claims, claim files and blocks can be encoded and decoded`() throws {
+  @Test func `claims and claim files can be encoded and decoded`() throws {
     let signed = try sample()
     #expect(try SignedClaim(decoding: signed.encoded) == signed)
-    let block = ClaimBatch(
-      previous: SHA256.hash([9]), timestamp: Timestamp(since1970: .seconds(7)),
-      claims: [signed, signed], proposer: author
-    )
-    #expect(try ClaimBatch(decoding: block.encoded) == block)
-    #expect(try ClaimBatch(file: block.file) == block)
-    #expect(block.isSigned(chain: .zero, scheme: .ed25519))
-    #expect(!block.isSigned(chain: SHA256.hash([1]), scheme: .ed25519))
-    let bytes = block.encoded
-    for end in bytes.indices {
-      #expect(throws: Malformed.self) { try ClaimBatch(decoding: Array(bytes[..<end])) }
-    }
-    #expect(throws: Malformed.self) { try ClaimBatch(decoding: block.encoded + [0]) }
     let file = try ClaimFile(ClaimFile.text(of: signed.claim, signed), title: "other")
     #expect(file.claim == signed.claim)
     #expect(file.signed == signed)
@@ -112,12 +99,8 @@ struct ClaimTests {
 
   @Test func `the encoding doesn't change between versions`() throws {
     let signed = try sample()
-    let block = ClaimBatch(
-      timestamp: Timestamp(since1970: .seconds(7)), claims: [signed], proposer: author)
     #expect(signed.claim.encodedDigest.hex == Golden.claim)
     #expect(signed.digest.hex == Golden.signedClaim)
-    #expect(block.digest.hex == Golden.block)
-    #expect(block.encodedDigest.hex == Golden.blockBytes)
     #expect(SHA256.hash(ClaimFile.text(of: signed.claim, signed)).hex == Golden.file)
   }
 
@@ -181,7 +164,5 @@ struct ClaimTests {
 private enum Golden {
   static let claim = "4ebf28cf63b3b7929e5a6d3446e179d77c8787b24af1f70a38901e6c3de157f9"
   static let signedClaim = "6eaa46d2b9d7801a2fb9cf0b8a8488b39049fe38de4097eb92429f8a06dc1954"
-  static let block = "a3cef4f5540471a724931b1eed92df1af2ff9ceb810082ce2f430d40239cd5f8"
-  static let blockBytes = "9a1c4b34ad512048950b8507210eba7aa18ac907eedc498fae5d135376e5a9b0"
   static let file = "0d7ce7d42d9111fd260525ed99216bd5e6600d2410cecedbedb3aad20e24627b"
 }

@@ -89,7 +89,7 @@ struct ClaimQueueTests {
   @Test func `a block respects the maximum number of claims`() throws {
     let claim = SignedClaim(
       try Claim("claim", script: Array("(assert false)".utf8)), author: authority.signer(1))
-    let half = [SignedClaim](repeating: claim, count: ClaimBatch.claimLimit / 2)
+    let half = [SignedClaim](repeating: claim, count: ProofRules.claimLimit / 2)
     var weight = ClaimQueue.Weight(half, [Ruling(.proved, resources: 1)])
     weight.spends = []
     var queue = ClaimQueue()

@@ -23,9 +23,9 @@ struct InboxTests {
   private static let block = Int(Parameters().blockByteLimit)
 
   private func drained(_ inbox: inout Inbox<Int>, atMost limit: Int = .max) -> [(
-    frame: Int, source: Inbox<Int>.Source
+    frame: Int, source: FrameSource
   )] {
-    var all: [(frame: Int, source: Inbox<Int>.Source)] = []
+    var all: [(frame: Int, source: FrameSource)] = []
     while all.count < limit, let next = inbox.next() { all.append(next) }
     return all
   }
@@ -218,7 +218,7 @@ struct InboxTests {
     #expect(inbox.tally(of: .replica(1))[.tooLong] == 1)
     #expect(inbox.room.bytes == InboxRoom(members: 3, parameters: Self.parameters).bytes)
     let all = drained(&inbox)
-    for source in [.replica(1), .replica(3), .client(1)] as [Inbox<Int>.Source] {
+    for source in [.replica(1), .replica(3), .client(1)] as [FrameSource] {
       #expect(all.filter { $0.source == source }.map(\.frame) == Array(0..<10))
     }
     #expect(inbox.bytes == 0)
@@ -255,7 +255,7 @@ struct InboxTests {
       return state % bound
     }
     let sizes = [100, 128, 4_000, 200_000, 1 << 20, 30 << 20]
-    var waiting: [Inbox<Int>.Source: [Int]] = [:]
+    var waiting: [FrameSource: [Int]] = [:]
     var served: UInt64 = 0
     for frame in 0..<4_000 {
       if draw(3) == 0 {
@@ -269,7 +269,7 @@ struct InboxTests {
         }
         waiting[source]?.removeFirst()
       } else {
-        let source: Inbox<Int>.Source =
+        let source: FrameSource =
           draw(2) == 0 ? .replica(ReplicaID(UInt32(draw(6)))) : .client(draw(8))
         let size = sizes[Int(draw(UInt64(sizes.count)))]
         if inbox.add(frame, bytes: size, from: source) == nil {

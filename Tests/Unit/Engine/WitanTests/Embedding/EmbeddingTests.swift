@@ -4,9 +4,9 @@ import Witan
 import WitanCrypto
 import WitanTestSupport
 
-/// The example node in Embedding.md.
+/// The example node in Host.md.
 struct EmbeddingTests {
-  @Test("The code in Embedding.md equals the code that is tested here")
+  @Test("The code in Host.md equals the code that is tested here")
   func pages() throws {
     let folder = URL(filePath: #filePath).deletingLastPathComponent()
     let root = URL(inRepository: "")
@@ -17,7 +17,7 @@ struct EmbeddingTests {
     }
     let source = try text(folder.appending(path: "Node.swift"))
     let compiled = Array(source.components(separatedBy: "// page\n").dropFirst().dropLast())
-    #expect(try shown("Sources/Documentation/Build/Embedding.md") == compiled)
+    #expect(try shown("Sources/Documentation/Reference/Host.md") == compiled)
   }
 
   @Test(

@@ -4,7 +4,7 @@ import WitanCrypto
 
 import struct Witan.Host
 
-// The code in Embedding.md, which shows each part between two `page` lines. Foundation is imported
+// The code in Host.md, which shows each part between two `page` lines. Foundation is imported
 // because most nodes do.
 
 // page

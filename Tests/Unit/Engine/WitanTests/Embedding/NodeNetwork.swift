@@ -101,7 +101,7 @@ final class MemoryMachine: Environment {
   }
 }
 
-/// Nodes as in Embedding.md on a lossless network. A node that crashes restarts immediately.
+/// Nodes as in Host.md on a lossless network. A node that crashes restarts immediately.
 struct NodeNetwork {
   let machines: [MemoryMachine]
   private(set) var nodes: [Node<MemoryMachine>] = []

@@ -76,6 +76,16 @@ struct EventDatabaseTests {
     #expect(try Array(EventLog(contentsOf: path)) == events)
   }
 
+  @Test func `a file that stays locked has no events yet`() throws {
+    let path = try record()
+    let reader = try EventReader(path: path)
+    let writer = try SQLite(path: path, isReadOnly: false)
+    try writer.run("BEGIN EXCLUSIVE")
+    #expect(try reader.nextUnlessBusy().isEmpty)
+    try writer.run("ROLLBACK")
+    #expect(try reader.nextUnlessBusy().first == events.first)
+  }
+
   /// A commit writes the header first, so the file is shorter than stated until the commit ends.
   @Test func `a reader waits for the end of a commit`() throws {
     let path = try record()

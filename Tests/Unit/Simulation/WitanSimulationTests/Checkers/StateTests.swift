@@ -90,7 +90,7 @@ struct StateTests {
 
   @Test func `a wrong result accepted by a client is detected`() throws {
     var checker = StateChecker(recording.context)
-    var last: (client: Int, finished: Cluster.Finished, sequence: SequenceNumber)?
+    var last: (client: Int, finished: FinishedCall, sequence: SequenceNumber)?
     for observation in recording.observations {
       checker.observe(observation)
       if case .finished(let finished) = observation.event,
@@ -195,7 +195,7 @@ struct StateTests {
 
   /// The violations if the first completion that `change` replaces is reported instead.
   private func kinds(
-    _ change: (_ node: Int, Cluster.Finished) -> CallOutcome?
+    _ change: (_ node: Int, FinishedCall) -> CallOutcome?
   ) -> [Violation.Kind] {
     recording.findings(once: { observation in
       guard case .finished(let finished) = observation.event,
@@ -238,7 +238,7 @@ struct StateTests {
   }
 }
 
-extension Cluster.Finished {
+extension FinishedCall {
   fileprivate func changed(_ completion: CallOutcome) -> Self {
     Self(time: time, client: client, tag: tag, result: .success(completion))
   }

@@ -18,13 +18,13 @@ struct ClientTests {
     return try Cluster(configuration)
   }
 
-  private static func finished(_ observations: [Observation]) -> [Cluster.Finished] {
+  private static func finished(_ observations: [Observation]) -> [FinishedCall] {
     observations.compactMap {
       if case .finished(let finished) = $0.event { finished } else { nil }
     }
   }
 
-  private static func ran(_ finished: [Cluster.Finished]) -> Int {
+  private static func ran(_ finished: [FinishedCall]) -> Int {
     finished.count { if case .success = $0.result { true } else { false } }
   }
 

@@ -1,22 +1,13 @@
+import Foundation
 import Testing
-import Witan
-import WitanDraw
-import WitanSimulation
 import WitanTestSupport
-import WitanTesting
+import WitanText
 
-/// The test network and its handles.
-struct TestNetworkTests {
+@testable import WitanTesting
+
+struct MockNetworkTests {
   private final class Log {
-    var messages: [TestMessage] = []
-  }
-
-  private static func started(
-    _ nodes: Int, byzantine: Int = 0, seed: UInt64 = 1
-  ) throws -> TestNetwork {
-    let network = try createTestNetwork(nodes: nodes, byzantine: byzantine, seed: seed)
-    try network.start()
-    return network
+    var messages: [MockMessage] = []
   }
 
   @Test func `E-N4 one call creates ten nodes, and seven agree despite three Byzantine ones`()
@@ -25,12 +16,11 @@ struct TestNetworkTests {
     let network = try createTestNetwork(nodes: 10, byzantine: 3)
     #expect(network.count == 10)
     #expect(network.map(\.isByzantine) == (0..<10).map { $0 >= 7 })
-    #expect(network.allSatisfy { !$0.isRunning })
     try network.start()
     #expect(network.allSatisfy { $0.isRunning })
-    network.submit(.put(key: [1], value: [2]))
+    try network.submit(.put(key: [1], value: [2]))
     let isDone = network.run(for: .seconds(60)) {
-      network.honest.allSatisfy { $0.replica.executed == 1 }
+      network.honest.allSatisfy { $0.blocks.count == 1 }
     }
     #expect(isDone)
     let roots = network.honest.map { network.cluster.stateRoots[$0.index] }
@@ -41,16 +31,16 @@ struct TestNetworkTests {
 
   @Test func `E-N1 a stopped node neither sends nor receives`() throws {
     let network = try createTestNetwork(nodes: 4)
-    for node in network.dropLast() { try node.start() }
+    network.crash(3)
     for node in network { node.subscribe(to: "news") }
     network.run(for: .seconds(6))
-    #expect(throws: TestNetwork.MessageError.down(3)) { try network[3].broadcast([1], on: "news") }
+    #expect(throws: Diagnostic.self) { try network[3].broadcast([1], on: "news") }
     try network[0].broadcast([1], on: "news")
     network.run(for: .seconds(2))
     #expect(network.map { $0.takeMessages().count } == [0, 1, 1, 0])
     network.run(for: .seconds(10))
     // A node that starts later doesn't get earlier messages.
-    try network[3].start()
+    try network.start()
     network.run(for: .seconds(6))
     #expect(network[3].takeMessages().isEmpty)
     try network[1].broadcast([2], on: "news")
@@ -61,7 +51,7 @@ struct TestNetworkTests {
   @Test func `E-N1 a broadcast reaches exactly the subscribers of its topic, once`()
     throws
   {
-    let network = try Self.started(25)
+    let network = try createTestNetwork(nodes: 25)
     for node in network where node.index.isMultiple(of: 2) { node.subscribe(to: "even") }
     network[3].subscribe(to: "odd")
     network.run(for: .seconds(3))
@@ -86,7 +76,7 @@ struct TestNetworkTests {
   }
 
   @Test func `E-N1 a direct message reaches only its receiver, whose handler may answer`() throws {
-    let network = try Self.started(4)
+    let network = try createTestNetwork(nodes: 4)
     let log = Log()
     network[2].onMessage { message in
       log.messages.append(message)
@@ -99,7 +89,6 @@ struct TestNetworkTests {
     #expect(network[0].takeMessages().map(\.content) == [[5, 0]])
     #expect(network[1].takeMessages().isEmpty)
     #expect(network[3].takeMessages().isEmpty)
-    #expect(throws: TestNetwork.MessageError.noSuchNode(4)) { try network[0].send([1], to: 4) }
   }
 
   @Test func `E-N2 nodes discover each other from two bootstrap nodes`() throws {
@@ -117,66 +106,78 @@ struct TestNetworkTests {
   }
 
   @Test func `E-N3 latency, loss and partitions can change at any time`() throws {
-    let network = try Self.started(6)
+    let network = try createTestNetwork(nodes: 6)
     // Latency.
-    network.conditions.quality.latency = .fixed(400_000)
+    try network.setLinks(latency: .milliseconds(400))
     let sent = network.now
     try network[0].send([1], to: 1)
     network.run(for: .seconds(1))
     #expect(network[1].takeMessages().map(\.time) == [sent + .milliseconds(400)])
-    network.conditions.quality.latency = .fixed(10_000)
+    try network.setLinks(latency: .milliseconds(10))
     // Loss of one node's links, and of all.
-    network[2].setConditions(LinkQuality(latency: .fixed(10_000), loss: 1))
+    try network.setLinks(of: 2, latency: .milliseconds(10), loss: 1)
     try network[0].send([2], to: 2)
     try network[0].send([2], to: 3)
     network.run(for: .seconds(1))
     #expect(network[2].takeMessages().isEmpty)
     #expect(network[3].takeMessages().count == 1)
-    network[2].setConditions(nil)
+    network.heal()
     try network[0].send([3], to: 2)
     network.run(for: .seconds(1))
     #expect(network[2].takeMessages().map(\.content) == [[3]])
     // Groups.
-    network.partition([[0, 1], [2, 3, 4, 5]])
+    network.partition([0, 1, 5], [2, 3, 4])
     try network[0].send([4], to: 2)
     try network[0].send([4], to: 1)
     network.run(for: .seconds(1))
     #expect(network[2].takeMessages().isEmpty)
     #expect(network[1].takeMessages().count == 1)
-    network.submit(.put(key: [1], value: [1]))
-    network.run(for: .seconds(20))
-    #expect(network.allSatisfy { $0.replica.executed == 0 }, "neither side has a quorum")
+    let call = try network.send(.put(key: [1], value: [1]))
+    let stall = #expect(throws: Failure.self) { try network.result(of: call) }
+    #expect(stall?.message.contains("no quorum is connected") == true && network.blocks.isEmpty)
     network.heal()
-    let isDone = network.run(for: .seconds(60)) {
-      network.allSatisfy { $0.replica.executed == 1 }
-    }
-    #expect(isDone)
+    try network.result(of: call)
+    #expect(try network.read(KeyValueStore.values.all).map(\.value) == [[1]])
   }
 
   @Test func `a test network is deterministic`() throws {
-    func story(_ seed: UInt64) throws -> [TestMessage] {
-      let network = try Self.started(12, byzantine: 3, seed: seed)
+    func story(_ seed: UInt64) throws -> [[MockMessage]] {
+      let network = try createTestNetwork(nodes: 12, byzantine: 3, seed: seed)
+      try network.setLinks(latency: .milliseconds(10), loss: 0.5)
       for node in network { node.subscribe(to: "news") }
-      network.run(for: .seconds(2))
       try network[0].broadcast([1], on: "news")
       network.run(for: .seconds(3))
-      return network.flatMap { $0.takeMessages() }
+      return network.map { $0.takeMessages() }
     }
     let first = try story(1)
-    #expect(!first.isEmpty)
     #expect(try story(1) == first)
     #expect(try story(2) != first)
   }
 
-  @Test func `invalid configurations are rejected`() {
-    #expect(throws: TestNetwork.Impossible.nodes(0)) { try createTestNetwork(nodes: 0) }
-    #expect(throws: TestNetwork.Impossible.byzantine(5, of: 4)) {
-      try createTestNetwork(nodes: 4, byzantine: 5)
+  @Test func `a violation fails the test, and names its timeline`() async throws {
+    struct Dice: ReplicatedApplication {
+      static let settings = Settings(name: "dice")
+      func apply(_ command: Done, in tx: inout Transaction) -> Int { .random(in: 0 ... .max) }
     }
-    #expect(throws: TestNetwork.Impossible.adversary("nobody")) {
-      var configuration = TestNetwork.Configuration(nodes: 4, byzantine: 1)
-      configuration.adversaries = ["nobody"]
-      _ = try TestNetwork(configuration)
+    let report = await issues {
+      let network = try MockNetwork(Dice())
+      _ = try network.send(Done())
+      network.run(for: .seconds(1))
     }
+    let file = try #require(report.firstMatch(of: /witan dashboard (\S+csv)/)?.1)
+    #expect(report.contains("wrong result"))
+    try FileManager.default.removeItem(atPath: String(file))
+  }
+
+  @Test func `invalid arguments are refused`() throws {
+    let network = try createTestNetwork(nodes: 4)
+    let mistakes: [() throws -> Any] = [
+      { try createTestNetwork(nodes: 0) }, { try createTestNetwork(nodes: 4, byzantine: 5) },
+      { try MockNetwork(KeyValueStore(), adversaries: ["nobody"]) },
+      { try MockNetwork(KeyValueStore(), loss: 10) }, { try network.restart(0) },
+      { try network.send(.put(key: [], value: nil), by: "stranger") },
+      { try network.save(to: "run") },
+    ]
+    for mistake in mistakes { #expect(throws: Diagnostic.self, performing: mistake) }
   }
 }

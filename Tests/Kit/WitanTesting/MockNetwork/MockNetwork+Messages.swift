@@ -1,55 +1,39 @@
-import Witan
-import WitanSimulation
+import WitanText
 
-/// The signed address of a node of a ``TestNetwork``. The address is the node's number.
+/// The signed address of a node of a ``MockNetwork``. The address is the node's number.
 public typealias PeerRecord = SignedAddress<ReplicaID>
 
 /// A test's own messages, and discovery. Both use the links of the replicas.
-extension TestNetwork {
+extension MockNetwork {
   struct Mailbox {
     var topics: Set<String> = []
     /// By topic; nil is for messages to this node only.
-    var handlers: [String?: (TestMessage) -> Void] = [:]
-    var waiting: [TestMessage] = []
-  }
-
-  /// The reason why a message can't be sent.
-  public enum MessageError: Error, Equatable, Sendable, CustomStringConvertible {
-    case noSuchNode(Int)
-    case down(Int)
-
-    /// The problem and its remedy.
-    public var description: String {
-      switch self {
-      case .noSuchNode(let node): "node \(node) doesn't exist"
-      case .down(let node): "node \(node) isn't running; start it first"
-      }
-    }
+    var handlers: [String?: (MockMessage) -> Void] = [:]
+    var waiting: [MockMessage] = []
   }
 
   func send(
     _ content: [UInt8], on topic: String?, from sender: Int, to receivers: [Int]
-  ) throws(MessageError) {
-    if let node = ([sender] + receivers).first(where: { !indices.contains($0) }) {
-      throw .noSuchNode(node)
+  ) throws {
+    guard self[sender].isRunning else {
+      throw Diagnostic("replica \(sender) has crashed", remedy: "restart it first")
     }
-    guard self[sender].isRunning else { throw .down(sender) }
     for receiver in receivers {
       transmit(content, from: sender, to: receiver) { network in
-        let message = TestMessage(sender: sender, topic: topic, content: content, time: network.now)
+        let message = MockMessage(sender: sender, topic: topic, content: content, time: network.now)
         network.deliver(message, to: receiver)
       }
     }
   }
 
-  private func deliver(_ message: TestMessage, to node: Int) {
+  private func deliver(_ message: MockMessage, to node: Int) {
     if let topic = message.topic, !mailboxes[node].topics.contains(topic) { return }
     if let handler = mailboxes[node].handlers[message.topic] { return handler(message) }
     mailboxes[node].waiting.append(message)
   }
 
   private func transmit(
-    _ bytes: [UInt8], from sender: Int, to receiver: Int, onArrival: @escaping (TestNetwork) -> Void
+    _ bytes: [UInt8], from sender: Int, to receiver: Int, onArrival: @escaping (MockNetwork) -> Void
   ) {
     for time in cluster.arrivals(ofBytes: bytes.count, from: sender, to: receiver) {
       schedule(at: time) { network in
@@ -82,7 +66,8 @@ extension TestNetwork {
 
   func askForPeers(_ node: Int) {
     guard self[node].isRunning else { return }
-    for peer in indices.prefix(configuration.bootstrap) where peer != node {
+    // The first two are the bootstrap nodes, whose addresses all know.
+    for peer in indices.prefix(2) where peer != node {
       sendAddresses(addressBooks[node].question, from: node, to: peer)
     }
   }

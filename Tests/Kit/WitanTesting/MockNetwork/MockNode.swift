@@ -1,28 +1,28 @@
-import Witan
-import WitanDraw
-import WitanSimulation
-
-/// A handle for a node of a ``TestNetwork``.
-public struct TestNode {
-  public let network: TestNetwork
+/// One replica of a ``MockNetwork``: `network[2]`.
+public struct MockNode<App: ReplicatedApplication> {
+  let network: MockNetwork<App>
   public let index: Int
 
-  // MARK: Life
+  var id: ReplicaID { ReplicaID(UInt32(index)) }
 
-  /// Starts the node, from its disk if it ran before.
-  public func start() throws { try network.cluster.restart(ReplicaID(UInt32(index))) }
-
-  /// Crashes the node, which loses all that isn't on its disk.
-  public func stop() { network.cluster.crash(ReplicaID(UInt32(index))) }
+  // MARK: State
 
   public var isRunning: Bool { network.cluster.standing(of: index) != .down }
 
-  public var isByzantine: Bool {
-    index >= network.configuration.nodes - network.configuration.byzantine
-  }
+  public var isByzantine: Bool { index >= network.count - network.byzantineCount }
 
-  /// Its replica.
-  public var replica: Replica { network.cluster.replica(at: index) }
+  /// The decided blocks that it has executed, in order. A replica that falls far behind fetches the
+  /// state instead, and then lacks the blocks that it has skipped.
+  public var blocks: [Block] { network.executed[index].sorted { $0.key < $1.key }.map(\.value) }
+
+  /// Its own copy of all tables, which may be behind those of other replicas.
+  public var state: Snapshot { network.cluster.applications[index].snapshot }
+
+  /// The replicas against which it has evidence.
+  public var convicted: [Int] {
+    let evidence = network.cluster.replica(at: index).gatheredEvidence
+    return Set(evidence.map { Int($0.culprit.rawValue) }).sorted()
+  }
 
   // MARK: Sending
 
@@ -37,18 +37,13 @@ public struct TestNode {
 
   /// Sends a message to one node. It may be lost.
   public func send(_ content: [UInt8], to receiver: Int) throws {
-    try network.send(content, on: nil, from: index, to: [receiver])
-  }
-
-  /// Sends a message to one node. It may be lost.
-  public func send(_ content: [UInt8], to receiver: TestNode) throws {
-    try send(content, to: receiver.index)
+    try network.send(content, on: nil, from: index, to: [network[receiver].index])
   }
 
   // MARK: Receiving
 
   /// Subscribes to a topic. Without a handler, messages wait for ``takeMessages()``.
-  public func subscribe(to topic: String, _ handler: ((TestMessage) -> Void)? = nil) {
+  public func subscribe(to topic: String, _ handler: ((MockMessage) -> Void)? = nil) {
     network.mailboxes[index].topics.insert(topic)
     network.mailboxes[index].handlers[topic] = handler
   }
@@ -60,12 +55,12 @@ public struct TestNode {
   }
 
   /// Handles messages sent to this node only, which otherwise wait for ``takeMessages()``.
-  public func onMessage(_ handler: @escaping (TestMessage) -> Void) {
+  public func onMessage(_ handler: @escaping (MockMessage) -> Void) {
     network.mailboxes[index].handlers[nil] = handler
   }
 
   /// Removes and returns the messages that no handler received.
-  public func takeMessages() -> [TestMessage] {
+  public func takeMessages() -> [MockMessage] {
     exchange(&network.mailboxes[index].waiting, with: [])
   }
 
@@ -76,17 +71,10 @@ public struct TestNode {
 
   /// The known peers, by their signed records.
   public var peers: [PeerRecord] { network.addressBooks[index].records }
-
-  // MARK: Conditions
-
-  /// Replaces the conditions of the network for this node's links; nil restores them.
-  public func setConditions(_ quality: LinkQuality?) {
-    network.cluster.setQuality(quality, of: index)
-  }
 }
 
 /// A message that a node received.
-public struct TestMessage: Hashable, Sendable {
+public struct MockMessage: Hashable, Sendable {
   public let sender: Int
   /// The topic; nil for a message to this node only.
   public let topic: String?

@@ -35,24 +35,24 @@ public struct LinkQuality: Hashable, Sendable {
 }
 
 /// The conditions of the whole network.
-public struct Conditions: Hashable, Sendable {
+package struct Conditions: Hashable, Sendable {
   /// The quality of all links without their own.
-  public var quality = LinkQuality()
+  package var quality = LinkQuality()
   /// The bytes per second that each node can send, and receive; nil is unlimited.
-  public var nodeBandwidth: UInt64?
+  package var nodeBandwidth: UInt64?
   /// The bytes that may wait for a link or node; further messages are lost.
-  public var queueLimit: UInt64 = 64 << 20
+  package var queueLimit: UInt64 = 64 << 20
   /// The maximum additional delay of an overtaken message.
-  public var reorderSpan: Micros = .milliseconds(100)
+  package var reorderSpan: Micros = .milliseconds(100)
   /// The global stabilisation time (Dwork, Lynch & Stockmeyer). Before it, messages may be delayed
   /// by up to `wildness` in addition; after it, none is lost, repeated or changed, and none takes
   /// longer than `bound`. Nil is never.
-  public var stabilisation: Micros?
+  package var stabilisation: Micros?
   /// The maximum additional delay before the global stabilisation time.
-  public var wildness: Micros = .seconds(2)
+  package var wildness: Micros = .seconds(2)
   /// The maximum latency after the global stabilisation time.
-  public var bound: Micros = .seconds(1)
+  package var bound: Micros = .seconds(1)
 
   /// A latency of ten milliseconds, and no faults.
-  public init() {}
+  package init() {}
 }
