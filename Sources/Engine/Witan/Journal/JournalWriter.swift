@@ -21,6 +21,10 @@ struct JournalWriter: Sendable {
   private(set) var fold: Journal.Recovery
   /// Records for audits. They are archived with the next stable checkpoint, or when there are many.
   private var unarchived: [Journal.Record] = []
+  /// The number of those that were sent to the journal. Only they may be archived: a certificate
+  /// can contain this replica's own vote, which it would contradict if a crash lost the vote's
+  /// record.
+  private var archivable: Int
   private var isArchiveDue: Bool
   private var isRewriteDue: Bool
   private var size = 0
@@ -32,12 +36,13 @@ struct JournalWriter: Sendable {
   /// Whether the last write was to the archive, or rewrote the journal.
   private var wasUpkeep = false
 
-  /// `records` are rewritten first: those of the last run may not have reached the disk.
+  /// `records` are rewritten first: the last run may have left a partial record after them.
   init(_ records: [Journal.Record], window: UInt64) {
     self.window = window
     fold = Journal.Recovery(records)
     unarchived = records.filter(\.isForAudits)
-    isArchiveDue = !unarchived.isEmpty
+    archivable = unarchived.count
+    isArchiveDue = archivable > 0
     isRewriteDue = !records.isEmpty
     // Nothing may depend on these records until they are written again.
     if isRewriteDue { appended = 1 }
@@ -61,7 +66,7 @@ struct JournalWriter: Sendable {
     pendingBytes += 1_024
     appended += 1
     if record.isForAudits { unarchived.append(record) }
-    if unarchived.count > 1_024 + 4 * window { isArchiveDue = true }
+    if archivable > 1_024 + 4 * window { isArchiveDue = true }
     fold.absorb(record)
     if case .epoch(let change) = record {
       window = max(window, change.members.parameters?.window ?? 0)
@@ -71,7 +76,7 @@ struct JournalWriter: Sendable {
     // the certified checkpoint are needed.
     let stable = certificate.summary.sequence.rawValue
     fold.removeSlots(upTo: SequenceNumber(stable - min(stable, window)))
-    isArchiveDue = !unarchived.isEmpty
+    isArchiveDue = archivable > 0
     if let rewrittenSize, size > 2 * rewrittenSize { isRewriteDue = true }
     // After a heavy load, a restart would read its blocks until the journal has doubled.
     if rewrittenBlocks > 1 << 20 + 8 * blockBytes { isRewriteDue = true }
@@ -94,15 +99,17 @@ struct JournalWriter: Sendable {
       wasUpkeep = true
       guard !isArchiveDue else {
         defer {
-          unarchived = []
+          unarchived.removeFirst(archivable)
+          archivable = 0
           isArchiveDue = false
         }
-        return .archive(unarchived, until: end)
+        return .archive(Array(unarchived[..<archivable]), until: end)
       }
       isRewriteDue = false
       isRewriting = true
       rewrittenBlocks = blockBytes
       sent = appended
+      archivable = unarchived.count
       pending = []
       isDue = false
       pendingBytes = 0
@@ -114,6 +121,7 @@ struct JournalWriter: Sendable {
     guard !pending.isEmpty else { return nil }
     isWriting = true
     sent = appended
+    archivable = unarchived.count
     defer {
       pending = []
       isDue = false

@@ -10,9 +10,9 @@ import Witan
 /// error, above all a failed sync, the node ends: a second attempt could succeed although the data
 /// is lost.
 public protocol NodeStorage: PageStore {
-  /// Opens the journal for this process alone, and returns its records in order. Nil if it is
-  /// missing, damaged or older than it was: the node then doesn't vote until that is safe. Keep
-  /// such a journal aside when it is replaced. Throw if its format is unknown.
+  /// Opens the journal for this process alone, syncs it, and returns its records in order. Nil if
+  /// it is missing, damaged or older than it was: the node then doesn't vote until that is safe.
+  /// Keep such a journal aside when it is replaced. Throw if its format is unknown.
   func open() throws -> [[UInt8]]?
   /// Lets another process open the journal. Nothing follows.
   func close()

@@ -90,8 +90,9 @@ final class RecordFile {
     // What an interrupted write left would look like damage behind a shorter batch.
     if !isReadOnly, !isBlank(bytes[size...]) {
       try file.write([UInt8](repeating: 0, count: bytes.count - size), at: size)
-      try file.sync()
     }
+    // The last process may have ended between a write and its sync.
+    if !isReadOnly { try file.sync() }
   }
 
   private func damage(at sector: Int) -> Diagnostic {

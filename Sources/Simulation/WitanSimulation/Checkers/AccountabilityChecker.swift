@@ -1,8 +1,9 @@
 import Witan
 
 /// Accountability: evidence reported by correct replicas is valid and names only faulty replicas.
-/// After a fork with at most twice the fault bound faulty, the records on the disks of correct
-/// machines convict more than the fault bound.
+/// So does an audit of their disks at the end of each run. After a fork with at most twice the
+/// fault bound faulty, the records on the disks of correct machines convict more than the fault
+/// bound.
 package struct AccountabilityChecker: Checker {
   package var context: CheckerContext
   package private(set) var findings = Findings()
@@ -89,29 +90,42 @@ package struct AccountabilityChecker: Checker {
     convict(culprit, "denounces", observation)
   }
 
-  /// Audits the disks of the correct machines after a fork.
-  mutating func audit(fork: SequenceNumber, in epoch: Epoch, of cluster: Cluster) {
-    let time = cluster.now
-    guard let verifier = verifier(for: epoch), let members = verifier.members(of: epoch) else {
-      return
-    }
+  /// Demands that correct members can give their disks to an audit without harm to any of them.
+  mutating func auditDisks(of cluster: Cluster) {
+    guard let latest = verifier(for: verifiers.keys.max() ?? 0) else { return }
+    _ = audit(cluster, by: latest, fork: nil)
+  }
+
+  private mutating func audit(_ cluster: Cluster, by verifier: Verifier, fork: SequenceNumber?)
+    -> Audit.Findings
+  {
     var audit = Audit(verifier)
     for machine in cluster.machines.indices where context.isCorrect(machine) {
       for record in cluster.machines[machine].disk.recordsForAudits { audit.add(record) }
       // The latest decision is on the disk before an operator could read it.
-      if cluster.machines[machine].isUp,
+      if let fork, cluster.machines[machine].isUp,
         let decision = cluster.machines[machine].host.decision(at: fork)
       {
         audit.add(Journal.Record.decided(decision.certificate))
       }
     }
     let verdict = audit.findings()
-    self.verdict = verdict
     for culprit in verdict.culprits where !context.isFaulty(culprit) {
       findings.add(
-        .falseEvidence, node: 0, time: time, fork,
+        .falseEvidence, node: 0, time: cluster.now, fork ?? 0,
         detail: "an audit convicts \(culprit), which is correct")
     }
+    return verdict
+  }
+
+  /// Audits the disks of the correct machines after a fork.
+  mutating func audit(fork: SequenceNumber, in epoch: Epoch, of cluster: Cluster) {
+    let time = cluster.now
+    guard let verifier = verifier(for: epoch), let members = verifier.members(of: epoch) else {
+      return
+    }
+    let verdict = audit(cluster, by: verifier, fork: fork)
+    self.verdict = verdict
     let faulty = context.faultyPower(among: members)
     let bound = members.quorum.faultBound
     guard faulty.rawValue <= 2 * bound.rawValue else { return }

@@ -149,6 +149,8 @@ package struct Oracle: Sendable {
     recordStall("\(detail): \(Diagnosis(of: cluster))", at: cluster.fabric.now)
   }
 
+  mutating func auditDisks(of cluster: Cluster) { accountability.auditDisks(of: cluster) }
+
   /// Inspects all replicas.
   package mutating func inspect(at cluster: Cluster) {
     memory.inspect(at: 0..<cluster.machineCount, of: cluster, context: context)

@@ -41,6 +41,7 @@ extension Run {
   mutating func conclude(
     _ scenario: Scenario, after reason: NoProgressReason?, demandsService: Bool = true
   ) {
+    defer { if isSafe { oracle.auditDisks(of: cluster) } }
     sustainLoad(for: scenario.sustain)
     var last = reason
     if reason != nil || scenario.calm == nil, violations.isEmpty {

@@ -175,6 +175,19 @@ struct SlowDiskTests {
     #expect(!written.isEmpty)
   }
 
+  // Red if a crash can leave a replica's vote in its archive, and lose it from its journal.
+  @Test("The archive gets only records that the journal has")
+  func archiveFollowsJournal() throws {
+    let network = try Network()
+    let locks = network.blocks(2).map { Journal.Record.locked(network.lock($0)) }
+    var writer = JournalWriter([locks[0]], window: 16)
+    writer.append(locks[1])
+    guard case .archive([locks[0]], _)? = writer.next(archivingUntil: 0) else {
+      Issue.record("the archive doesn't get exactly the written record")
+      return
+    }
+  }
+
   // Red if only a replica's own checkpoints limit its journal.
   @Test("A journal keeps at most two windows of blocks during a long transfer")
   func longTransfer() throws {
