@@ -133,9 +133,10 @@ class User(client.Client):
                     if len(results) >= min(QUORUM, len(nodes)):
                         return results[node]
                 elif frame[125:165] == request[2:42] and frame[197] == client.DECLINED:
-                    reason = Reader(frame[198:]).text().decode()
+                    body = Reader(frame[198:])
+                    reason, verb = body.text().decode(), "refuted" if body.bytes(1)[0] else "declined"
                     decliners.update([node] if reason else [])
-                    require(len(decliners) < min(QUORUM, len(nodes)), f"node {node} declined a request: {reason}")
+                    require(len(decliners) < min(QUORUM, len(nodes)), f"node {node} {verb} a request: {reason}")
         results, decliners = {}, set()
         result = wait_for("the execution of a request", attempt)
         return result[0] and result[-1]
@@ -251,7 +252,7 @@ def mixed(network):
             user.send(user.signed([claim.prove]))
         except ValueError as error:
             print(f"  {provers} provers, after {time.monotonic() - start:.1f} s: {error}")
-            return provers < QUORUM and "for now" in str(error) and time.monotonic() - start < 20
+            return provers < QUORUM and "declined a request" in str(error) and time.monotonic() - start < 20
         return provers >= QUORUM and wait_for("a settlement", lambda: (rpc(0, "ledger_getClaim", digest="0x" + claim.digest.hex()) or {}).get("settlement"))
     libraries, before, cases = [*SOLVERS, "", ""], stakes(), []
     for node, library in enumerate(SOLVERS):

@@ -17,7 +17,7 @@ export class Refused extends Error {
   }
 }
 
-/** There is no result. A command may still have been executed. */
+/** There is no result. A command may have been executed, and still may be. */
 export class Unanswered extends Error { name = 'Unanswered' }
 
 function demand(condition, problem) {
@@ -303,7 +303,7 @@ const readOutcome = keepingBytes(reader => {
   const refusal = reader.number(1)
   return {
     refusal, result: refusal == 0 ? reader.text() : null, reason: refusal == refusals.declined ? fromUTF8(reader.text()) : '',
-    lastNumber: refusal == refusals.stale ? reader.big() : 0n,
+    isFinal: refusal == refusals.declined && reader.number(1) == 1, lastNumber: refusal == refusals.stale ? reader.big() : 0n,
   }
 })
 
@@ -584,7 +584,9 @@ export class Client {
       for (const name of ['tooLarge', 'declined', 'forbidden', 'stale', 'forgotten']) {
         if (powerOf(replies.filter(reply => reply.outcome.refusal == refusals[name])) < this.network.latest.quorum) continue
         if (name == 'stale' || name == 'forgotten') throw new Unanswered('another client uses the key, or the request is too old')
-        throw new Refused({ [name]: {} })
+        const refutations = replies.filter(reply => reply.outcome.isFinal)
+        if (powerOf(refutations) >= this.network.latest.quorum) throw new Refused({ refuted: {} })
+        throw new Unanswered(`the members didn't order the request (${name}), but it may still run`)
       }
     }
   }

@@ -355,6 +355,7 @@ class Session:
         require(reader.bytes(72) == request[2:42] + sha256(request[2:]), "a reply to another request")
         reply.refusal, reply.result = read_outcome(reader)
         reply.reason = reader.text() if reply.refusal == DECLINED else b""
+        reply.is_final = reply.refusal == DECLINED and reader.bytes(1) == b"\1"
         reply.last_number = reader.number() if reply.refusal == STALE else 0
         body, (index, count), path = reader.since(125), reader.fields("II"), Reader(b"".join(reader.list(Reader.digest)))
         require(index < count, "invalid index")

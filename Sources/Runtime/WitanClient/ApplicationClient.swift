@@ -119,7 +119,6 @@ public final class ApplicationClient<App: ReplicatedApplication>: Sendable {
     }
     switch result {
     case .failure where call.isRead && Task.isCancelled: throw CancellationError()
-    case .failure(let failure as ClientFailure): throw failure.forCaller
     default: return try result.get()
     }
   }

@@ -22,7 +22,7 @@ import WitanTesting
               }
             case 1 where amount % 300 == 7:
               try await client.submit(.permit(payee: key, rule: "spent + amount < 9", example: 1))
-              await #expect(throws: Aborted.self) {
+              await #expect(throws: ClientFailure.self) {
                 try await client.submit(.permit(payee: key, rule: "amount > 0", example: 1))
               }
             case 1 where amount % 60 == 1:

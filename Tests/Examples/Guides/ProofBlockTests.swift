@@ -21,7 +21,7 @@ import WitanTesting
   let network = try MockNetwork(ClaimLog(), byzantine: 1)
   let x = Term.int("x")
   let claim = try Claim("no number is seven") { Prove(x < 7 || x > 7) }
-  #expect(throws: Aborted.unproved(reason: "'no number is seven' is refuted: x = 7")) {
+  #expect(throws: ClientFailure.refuted(reason: "'no number is seven' is refuted: x = 7")) {
     try network.submit(ProofBlock(claims: [claim]))
   }
 }

@@ -121,7 +121,7 @@ struct ProofTests {
           waiting.insert(request.digest)
           application.respond(to: .offer(request))
           application.respond(to: .returned([request]))
-        case .declined(request.digest, _)?: break
+        case .declined(request.digest, _, _)?: break
         default: try expect(false)
         }
         try expectEqual(waiting.contains(request.digest), word == "proved")

@@ -5,8 +5,6 @@ public enum Aborted: Error, Hashable, Codable, CustomStringConvertible {
   /// The command or query has a field or case with this name that the revision in effect doesn't
   /// know, or a second case.
   case unexpected(name: String)
-  /// A claim of the command isn't proved. The reason contains the counterexample, if there is one.
-  case unproved(reason: String)
   /// `mayRead` refused the rows.
   case forbidden
   case keyTooLong(table: String)
@@ -36,7 +34,6 @@ public enum Aborted: Error, Hashable, Codable, CustomStringConvertible {
       "the replicas can't decode it; use the revision that they run, or approve the next"
     case .unexpected(let name):
       "the replicas don't expect the field or case \(name.debugDescription); correct it, or use the revision that they run"
-    case .unproved(let reason): reason
     case .forbidden:
       "this key may not read these rows; allow it in mayRead, or make the table public"
     case .keyTooLong(let table):

@@ -235,7 +235,7 @@ public struct Deployment: Sendable {
   public func objection(
     to requests: [Request], under parameters: Parameters = Parameters(),
     judge: (any Provable) -> Ruling = { $0.judgeInThisProcess() }
-  ) -> String? {
+  ) -> ClientFailure? {
     requirement(for: requests, under: parameters).flatMap {
       $0.objection(Rulings(on: $0.claims, by: judge))
     }

@@ -5,7 +5,7 @@ public protocol ProofPolicy: ReplicatedApplication {
   associatedtype Obligation: Provable
 
   /// What the replicas must prove before a command runs. Otherwise, or after a throw, the client
-  /// gets ``Aborted/unproved(reason:)``.
+  /// gets ``ClientFailure.refuted(reason:)``.
   func claims(for command: Command) throws -> [Obligation]
 
   /// What a whole request needs from the solver, or nil. By default all claims of its commands must
@@ -25,7 +25,8 @@ extension ProofPolicy {
     let budget = all.reduce(UInt64(0)) { $0 + UInt64($1.budget) }
     guard budget <= parameters.claimBudget else {
       return .refusal(
-        "its claims ask for \(budget) together; at most \(parameters.claimBudget) is allowed")
+        "its claims ask for \(budget) together; at most \(parameters.claimBudget) is allowed",
+        isFinal: false)
     }
     return all.isEmpty ? nil : ProofRequirement(all)
   }

@@ -128,7 +128,7 @@ extension Engine {
       let proofs = mempool[proofsOf: request.digest]
       let isEndorsed = proofs.isQuorum(of: replica.members, in: replica.epoch)
       guard isEndorsed || now.uptime < proofs.deadline else {
-        decline(request.digest, reason: Ruling.provisional + "no quorum has proved its claims")
+        decline(request.digest, reason: "no quorum has proved its claims")
         continue
       }
       if let own = proofs.statements.first(where: { $0.signer == replica.id }) {

@@ -15,8 +15,8 @@ public struct ProofRequirement: Sendable {
   /// What a replica's own rulings say about the request. The client receives the reasons.
   enum Finding: Equatable {
     case proved
-    /// The request is invalid.
-    case refused(reason: String)
+    /// The request is invalid. Unless that is final, other parameters may allow it.
+    case refused(reason: String, isFinal: Bool = true)
     /// The solver has tried each claim, and refuted none, but has left some open.
     case inconclusive(reason: String)
     /// The solver hasn't run.
@@ -24,7 +24,7 @@ public struct ProofRequirement: Sendable {
   }
 
   public let claims: [any Provable]
-  private var refusal: String?
+  private var refusal: Finding?
 
   public init(_ claims: [any Provable]) { self.claims = claims }
 
@@ -34,34 +34,36 @@ public struct ProofRequirement: Sendable {
     claims = refusal == nil ? parts.flatMap(\.claims) : []
   }
 
-  /// Refuses the request without asking a solver.
-  public static func refusal(_ reason: String) -> Self {
+  /// Refuses the request without asking a solver. That isn't final if it depends on a parameter.
+  public static func refusal(_ reason: String, isFinal: Bool = true) -> Self {
     var requirement = Self([])
-    requirement.refusal = reason
+    requirement.refusal = .refused(reason: reason, isFinal: isFinal)
     return requirement
   }
 
-  /// The reason why these rulings don't meet the requirement, or nil.
-  public func objection(_ rulings: Rulings) -> String? {
+  /// The client's error if these rulings don't meet the requirement.
+  public func objection(_ rulings: Rulings) -> ClientFailure? {
     switch finding(under: rulings) {
     case .proved: nil
-    case .refused(let reason), .inconclusive(let reason), .unjudged(let reason): reason
+    case .refused(let reason, isFinal: true): .refuted(reason: reason)
+    case .refused(let reason, _), .inconclusive(let reason), .unjudged(let reason):
+      .declined(reason: reason)
     }
   }
 
   func finding(under rulings: Rulings) -> Finding {
-    if let refusal { return .refused(reason: refusal) }
+    if let refusal { return refusal }
     var finding = Finding.proved
     for claim in claims {
       let ruling = rulings[claim] ?? .missing
       if ruling.isProved { continue }
       let reason = "'\(claim.title)' is \(ruling.outcome)"
       if case .rejected(.unavailable) = ruling.outcome {
-        finding = .unjudged(reason: Ruling.provisional + reason)
+        finding = .unjudged(reason: reason)
       } else if !ruling.isInconclusive {
         return .refused(reason: reason)
       } else if finding == .proved {
-        finding = .inconclusive(reason: Ruling.provisional + reason)
+        finding = .inconclusive(reason: reason)
       }
     }
     return finding

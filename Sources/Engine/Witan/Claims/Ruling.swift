@@ -74,9 +74,6 @@ public struct Ruling: Hashable, Sendable {
     }
   }
 
-  /// The beginning of a reason that depends on the machine, so that a later attempt may succeed.
-  package static let provisional = "for now, "
-
   package static let textBytes = 4_096
 
   package static func clipped(_ text: String) -> String {

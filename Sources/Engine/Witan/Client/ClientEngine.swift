@@ -256,7 +256,7 @@ public struct ClientEngine: Sendable {
       if case .certified = strategy.attempt { certified = max(certified, outcome.block) }
       if calls[tag]?.strategy?.accept(outcome) == true { return end(tag, result) }
       pause(tag, since: open.began)
-    case .failure(.notSent(.forbidden)), .failure(.notSent(.expired)),
+    case .failure(.forbidden), .failure(.notSent(.expired)),
       .failure(.notSent(.tooLarge)):
       end(tag, result)
     default: makeNextAttempt(tag)
@@ -358,6 +358,8 @@ extension ClientSession.Completion {
     case .executed(let bytes, let block), .answered(let bytes, let block): .success((bytes, block))
     case .executedWithoutResult(let block): .failure(.resultTooLong(at: block))
     case .declined(let reason): .failure(.declined(reason: reason))
+    case .refuted(let reason): .failure(.refuted(reason: reason))
+    case .forbidden: .failure(.forbidden)
     case .superseded: .failure(.superseded)
     case .unknown: .failure(.unknown)
     case .unanswered(let refusal): .failure(.unanswered(refusal))

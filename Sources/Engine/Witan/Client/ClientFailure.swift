@@ -1,9 +1,15 @@
-/// The reason why a client has no result.
+/// The reason why a client has no result. ``effect`` says whether it is safe to call again.
 public enum ClientFailure: Error, Hashable, Sendable, CustomStringConvertible {
-  /// Nothing was sent, or the network doesn't permit the key.
+  /// Nothing was sent that could run.
   case notSent(Objection)
-  /// The application refuses the request.
+  /// A claim of the command is false or malformed. The reason contains the counterexample, if there
+  /// is one.
+  case refuted(reason: String)
+  /// A quorum wouldn't order the request, because of their state, their solvers or a limit. Those
+  /// can change, and anyone who has the request can send it again.
   case declined(reason: String)
+  /// The network doesn't permit the key. A request may still run if the key is permitted later.
+  case forbidden
   /// It is unknown whether the request was executed.
   case unknown
   /// Another client used the same key at the same time. As with ``unknown``, the request may have
@@ -22,10 +28,11 @@ public enum ClientFailure: Error, Hashable, Sendable, CustomStringConvertible {
 
   public var description: String {
     switch self {
-    case .notSent(.forbidden): "\(Objection.forbidden)"
+    case .forbidden: "the network doesn't permit this key; use another, or ask an administrator"
+    case .refuted(let reason): reason
     case .notSent(let objection): "nothing was sent: \(objection)"
     case .declined(""): "the application refuses the request; see its documentation"
-    case .declined(let reason): "the application refuses the request: \(reason)"
+    case .declined(let reason): "the members declined the request, which may still run: \(reason)"
     case .unknown: "it is unknown whether the request was executed; read the state to find out"
     case .superseded: "another client uses the same key; give each client its own"
     case .resultTooLong(let sequence):
@@ -41,11 +48,22 @@ public enum ClientFailure: Error, Hashable, Sendable, CustomStringConvertible {
 }
 
 extension ClientFailure {
-  /// The error that a typed client throws. A claim that isn't proved has an error of its own.
-  package var forCaller: any Error {
-    guard case .declined(let reason) = self, !reason.isEmpty, !reason.hasPrefix(Ruling.provisional)
-    else { return self }
-    return Aborted.unproved(reason: reason)
+  /// What is known about the command of a failed call.
+  public enum Effect: Hashable, Sendable {
+    /// It has taken effect. Don't submit it again.
+    case ran
+    /// It hasn't taken effect, and never will.
+    case willNeverRun
+    /// It may have taken effect, or do so until a later command of the same client has a result.
+    case mayStillRun
+  }
+
+  public var effect: Effect {
+    switch self {
+    case .resultTooLong, .unreadableReply: .ran
+    case .notSent, .refuted, .unreadableRefusal, .unanswered: .willNeverRun
+    case .declined, .forbidden, .unknown, .superseded: .mayStillRun
+    }
   }
 
   /// The reason why a call wasn't sent.
@@ -62,9 +80,6 @@ extension ClientFailure {
     case exhausted
     /// The session's latest news of the members is older than the trusting period.
     case expired
-    /// A quorum has refused it because of its key. A faulty member could still propose a request
-    /// if the key is permitted before it expires.
-    case forbidden
 
     public var description: String {
       switch self {
@@ -75,7 +90,6 @@ extension ClientFailure {
       case .expired:
         "the latest trusted state is older than the trusting period; start another session"
           + " from a recent checkpoint of a trusted source"
-      case .forbidden: "the network doesn't permit this key; use another, or ask an administrator"
       case .exhausted: "all request numbers are used; continue with another key"
       }
     }

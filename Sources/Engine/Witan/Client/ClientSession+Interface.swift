@@ -84,9 +84,12 @@ extension ClientSession {
     case executed([UInt8], at: SequenceNumber)
     /// The bundle was executed once, at this sequence, but its result is too long for a reply.
     case executedWithoutResult(at: SequenceNumber)
-    /// The applications of a quorum declined the bundle. If that depended on their state or
-    /// machines, it may still be executed until it expires.
+    /// A quorum declined the bundle. It may still be executed until it expires.
     case declined(reason: String)
+    /// A quorum declined the bundle, and a correct member has found a claim false or malformed.
+    case refuted(reason: String)
+    /// A quorum doesn't permit the key. A bundle may still be executed until it expires.
+    case forbidden
     /// Another session with the same key has taken the bundle's number, or a higher one. The bundle
     /// may have been executed before. It may even be executed later, if the key's session is
     /// evicted before the bundle expires.

@@ -202,7 +202,7 @@ extension ClientSession {
       let block = agreement == .sameState ? statement.sequence : executed.credible(members)
       finish(readAt: index, .answered(bytes, at: block), into: &effects)
     } else if claim == .forbidden, members.quorum.isReached(by: power) {
-      finish(readAt: index, .notTaken(.forbidden), into: &effects)
+      finish(readAt: index, .forbidden, into: &effects)
     } else {
       if agreement == .sameState {
         askThoseBehind(after: answer, readAt: index, heard: tally.heard, into: &effects)

@@ -197,9 +197,9 @@ extension ClientSession {
       isNumberChecked = false
       finish(outstanding.bundle, .superseded, into: &effects)
     case .refused(.declined) where isQuorum:
-      finish(outstanding.bundle, .declined(reason: credibleReason), into: &effects)
+      finish(outstanding.bundle, credibleRefusal, into: &effects)
     case .refused(.forbidden) where isQuorum:
-      finish(outstanding.bundle, .notTaken(.forbidden), into: &effects)
+      finish(outstanding.bundle, .forbidden, into: &effects)
     case .refused(let refusal) where includesCorrect && refusal == .busy && !isCongested:
       isCongested = true
       effects.append(.congested(refusal))
@@ -207,14 +207,20 @@ extension ClientSession {
     }
   }
 
-  /// A reason for declining that a correct member has given, if there is one.
-  private var credibleReason: String {
+  /// The end of a declined request. Its reason, and that it is final, count only if a correct
+  /// member has said so.
+  private var credibleRefusal: Completion {
     let replies = (0..<members.count).compactMap { confirmations[Seat($0)] }
-    return replies.map(\.body.reason).first { reason in
-      !reason.isEmpty
-        && members.quorum.includesCorrect(
-          members.power(of: replies.filter { $0.body.reason == reason }.map(\.signer)))
-    } ?? ""
+    func isCredible(_ matches: (ReplyBody) -> Bool) -> Bool {
+      members.quorum.includesCorrect(
+        members.power(of: replies.filter { matches($0.body) }.map(\.signer)))
+    }
+    let reason = replies.map(\.body.reason).first { reason in
+      !reason.isEmpty && isCredible { $0.reason == reason }
+    }
+    // Solvers may find different counterexamples.
+    return isCredible(\.isFinal)
+      ? .refuted(reason: reason ?? "a claim is refuted") : .declined(reason: reason ?? "")
   }
 
   /// The content of a reply, or nil if it says nothing about the request.

@@ -114,7 +114,7 @@ extension Engine {
   }
 
   /// The application refused a request. If another leader proposes it anyway, it may still run.
-  mutating func decline(_ digest: Digest, reason: String) {
+  mutating func decline(_ digest: Digest, reason: String, isFinal: Bool = false) {
     guard let request = mempool[digest] else { return }
     let isProposed = mempool.isProposed(digest)
     for proof in mempool[proofsOf: digest].statements { keepEarly(proof, from: proof.signer) }
@@ -122,7 +122,7 @@ extension Engine {
     guard !isProposed, !hasOutdatedSessions, doubtfulNumber(covering: request) == nil else {
       return
     }
-    reply([ReplyBody(declining: request, reason: reason)], at: replica.executed)
+    reply([ReplyBody(declining: request, reason: reason, isFinal: isFinal)], at: replica.executed)
   }
 
   // MARK: Proposals

@@ -364,7 +364,8 @@ package struct Engine: Sendable {
     case .undecided(let block, let requests):
       undecidedBlocks.append((block, requests))
       validateEndorsedBlocks()
-    case .declined(let digest, let reason): decline(digest, reason: reason)
+    case .declined(let digest, let reason, let isFinal):
+      decline(digest, reason: reason, isFinal: isFinal)
     case .assembled(let digests):
       let requests = proposable(digests)
       // The application chose only requests that can't run any more: ask again.

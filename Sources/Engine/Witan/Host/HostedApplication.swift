@@ -115,7 +115,9 @@ package struct HostedApplication: Sendable {
     switch requirement.finding(under: rulings) {
     case .proved: return .proved(request.digest)
     case .inconclusive where isEndorsed(request): return .endorsed(request.digest)
-    case .refused(let reason), .inconclusive(let reason), .unjudged(let reason):
+    case .refused(let reason, let isFinal):
+      return .declined(request.digest, reason: reason, isFinal: isFinal)
+    case .inconclusive(let reason), .unjudged(let reason):
       return .declined(request.digest, reason: reason)
     }
   }

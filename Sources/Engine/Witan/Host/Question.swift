@@ -53,8 +53,8 @@ public enum Response: Sendable {
   /// The solver has left claims of these requests open. The question comes again if a quorum proves
   /// them.
   indirect case undecided(Block, requests: [Digest])
-  /// The request must not be proposed.
-  case declined(Digest, reason: String = "")
+  /// The request must not be proposed. That is final if its claims can never be proved.
+  case declined(Digest, reason: String = "", isFinal: Bool = false)
   /// The requests of the next block, in order.
   case assembled([Digest])
   case validated(Digest, Verdict)

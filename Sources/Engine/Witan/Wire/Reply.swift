@@ -161,6 +161,8 @@ public struct ReplyBody: Canonical, Hashable {
   public var outcome: Outcome
   /// Why the application declined the request, in printable ASCII. Replicas may differ in it.
   public private(set) var reason = ""
+  /// Whether the request was declined for a claim that is false or malformed, and so can never run.
+  public private(set) var isFinal = false
   /// If the request is refused as stale, the highest number of its client that has run. Otherwise
   /// zero.
   package private(set) var lastNumber: UInt64 = 0
@@ -168,8 +170,9 @@ public struct ReplyBody: Canonical, Hashable {
   private static let reasonLimit = 1_024
   private static let printable: ClosedRange<UInt8> = 0x20...0x7E
 
-  package init(declining request: Request, reason: String) {
+  package init(declining request: Request, reason: String, isFinal: Bool) {
     self.init(to: request, outcome: .refused(.declined))
+    self.isFinal = isFinal
     let bytes = reason.utf8.prefix(Self.reasonLimit).map { Self.printable.contains($0) ? $0 : 0x20 }
     self.reason = String(decoding: bytes, as: UTF8.self)
   }
@@ -197,7 +200,10 @@ public struct ReplyBody: Canonical, Hashable {
     writer.write(number)
     writer.write(request)
     writer.write(outcome)
-    if outcome == .refused(.declined) { writer.write(bytes: Array(reason.utf8)) }
+    if outcome == .refused(.declined) {
+      writer.write(bytes: Array(reason.utf8))
+      writer.write(isFinal)
+    }
     if outcome == .refused(.stale) { writer.write(lastNumber) }
   }
 
@@ -211,6 +217,7 @@ public struct ReplyBody: Canonical, Hashable {
     let bytes = try reader.readBytes("bytes of a reason", limit: Self.reasonLimit)
     guard bytes.allSatisfy(Self.printable.contains) else { throw .invalid("reason") }
     reason = String(decoding: bytes, as: UTF8.self)
+    isFinal = try reader.readFlag("finality of a refusal")
   }
 }
 

@@ -154,6 +154,8 @@ package struct ClientOptions: Sendable {
       throw Diagnostic(
         "the application refuses the request",
         remedy: "give a key with tokens, or with the right to do this")
+    } catch ClientFailure.refuted(let reason) {
+      throw Diagnostic(reason, remedy: "nothing was changed")
     } catch ClientFailure.superseded {
       throw Diagnostic.environment(
         "another client uses the same key; the request may have been executed",

@@ -187,9 +187,9 @@ package struct CompletionChecker: Checker {
         }
     case (.failure(.superseded), _):
       isSupported = isSaid(to: client, byQuorum: false) { $0.outcome == .refused(.stale) }
-    case (.failure(.declined), _):
+    case (.failure(.declined), _), (.failure(.refuted), _):
       isSupported = isSaid(to: client, byQuorum: true) { $0.outcome == .refused(.declined) }
-    case (.failure(.notSent(.forbidden)), _):
+    case (.failure(.forbidden), _):
       isSupported = isSaid(to: client, byQuorum: true) { $0.outcome == .refused(.forbidden) }
     case (.failure, _): isSupported = true
     }

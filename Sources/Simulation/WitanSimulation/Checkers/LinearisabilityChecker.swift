@@ -69,7 +69,7 @@ package struct LinearisabilityChecker: Checker {
     case .success(let outcome) where outcome.results.contains(where: \.isOverBudget):
       for key in open.keys { histories[key]?.cancel(open.name) }
     case .success(let outcome): settle(open, outcome, observation)
-    case .failure(let failure) where open.call.isRead || failure.isFinal:
+    case .failure(let failure) where open.call.isRead || failure.effect == .willNeverRun:
       for key in open.keys { histories[key]?.cancel(open.name) }
     // It may have taken effect, or still do.
     case .failure: break
@@ -145,16 +145,5 @@ package struct LinearisabilityChecker: Checker {
 extension CallResult {
   fileprivate var isOverBudget: Bool {
     if case .aborted(.overBudget) = self { true } else { false }
-  }
-}
-
-extension ClientFailure {
-  /// Whether the command hasn't run, and never will.
-  fileprivate var isFinal: Bool {
-    switch self {
-    case .notSent(let objection): objection != .forbidden
-    case .declined(let reason): !reason.isEmpty && !reason.hasPrefix(Ruling.provisional)
-    default: false
-    }
   }
 }

@@ -221,9 +221,10 @@ package struct StateChecker: Checker {
     in result: Swift.Result<CallOutcome, ClientFailure>, of open: OpenCall, _ node: Int
   ) -> String? {
     let client = context.clients[node - context.names.count]
-    if case .failure(.notSent(.abandoned)) = result, !changeCredit(for: open.call, of: node, by: -1)
+    if case .failure(let failure) = result, failure.effect == .willNeverRun,
+      !changeCredit(for: open.call, of: node, by: -1)
     {
-      return "is told that a command wasn't sent, although it ran"
+      return "is told that a command will never run, although it ran"
     }
     guard case .success(let outcome) = result else { return nil }
     // A quorum of replies includes a correct machine, which has executed the block.

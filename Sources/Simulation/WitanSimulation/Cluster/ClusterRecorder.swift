@@ -192,7 +192,9 @@ extension AskingOutcome {
       (outcome.requestReceipt == nil ? .answered : .executed, outcome.block)
     case .failure(.resultTooLong(let block)), .failure(.unreadableReply(_, let block)):
       (.executed, block)
-    case .failure(.declined), .failure(.unreadableRefusal): (.declined, nil)
+    case .failure(.declined), .failure(.refuted), .failure(.forbidden),
+      .failure(.unreadableRefusal):
+      (.declined, nil)
     case .failure(.superseded): (.superseded, nil)
     case .failure(.unknown): (.unknown, nil)
     case .failure(.unanswered): (.unanswered, nil)

@@ -88,12 +88,12 @@ public struct Sandbox<App: ReplicatedApplication>: Sendable {
   public mutating func submit(_ command: App.Command, by client: TestClient) throws -> App.Reply {
     let block = block(of: [try CBOR.encode(command)], by: client.key)
     guard admits(block) else { throw ClientFailure.declined(reason: "") }
-    if let reason = objection(to: block) { throw Aborted.unproved(reason: reason) }
+    if let failure = objection(to: block) { throw failure }
     return try execute(block)[0].get(or: App.Failure.self)
   }
 
   /// The reason why replicas wouldn't vote for the claims of a command's block.
-  func objection(to block: BlockInput) -> String? {
+  func objection(to block: BlockInput) -> ClientFailure? {
     deployment.objection(to: block.requests)
   }
 

@@ -46,7 +46,7 @@ extension MockNetwork {
     _ = run(for: limit) { results[call.tag] != nil || failure != nil }
     if let failure { throw failure }
     guard let result = results[call.tag] else { throw stall(after: limit) }
-    return try call.decode(result.mapError(\.forCaller).get())
+    return try call.decode(result.get())
   }
 
   // MARK: Reads

@@ -25,7 +25,7 @@ import WitanTesting
       break
     }
 
-    let refusal = await #expect(throws: Aborted.self) {
+    let refusal = await #expect(throws: ClientFailure.self) {
       try await client.submit(.permit(payee: ada.key, rule: "amount == 1", example: 1))
     }
     #expect(

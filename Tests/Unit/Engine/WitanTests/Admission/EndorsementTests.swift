@@ -44,7 +44,8 @@ struct EndorsementTests {
     try cluster.submit(request)
     cluster.elapse(.seconds(12))
     for node in cluster.nodes {
-      #expect(node.replies.last?.body.reason.hasPrefix(Ruling.provisional) == true)
+      #expect(node.replies.last?.body.outcome == .refused(.declined))
+      #expect(node.replies.last?.body.isFinal == false)
       #expect(
         node.replica.view == 0 && node.replica.executed == 0 && node.host.waitingRequests == 0)
     }

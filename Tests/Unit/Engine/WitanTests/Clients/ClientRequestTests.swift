@@ -270,6 +270,7 @@ struct ClientRequestTests {
     arguments: [
       (Refusal.stale, 2, ClientSession.Completion.superseded),
       (.declined, 3, .declined(reason: "")),
+      (.forbidden, 3, .forbidden),
       (.resultTooLong, 3, .executedWithoutResult(at: 102)),
     ])
   func refusals(refusal: Refusal, needed: Int, completion: ClientSession.Completion) throws {
@@ -280,6 +281,20 @@ struct ClientRequestTests {
       client.receive(.refused(refusal), to: request, at: 102, from: [id])
     }
     #expect(client.finished[1] == completion)
+  }
+
+  @Test("A refusal is final only if a correct member says so", arguments: 0...3)
+  func finalRefusals(finals: Int) throws {
+    var client = try ClientHarness.submitting(after: 100)
+    let (request, network) = (try #require(client.request), client.network)
+    for (index, id) in network.ids.prefix(3).enumerated() {
+      let body = ReplyBody(declining: request, reason: "no", isFinal: index < finals)
+      let replies = Reply.signed(
+        [body], epoch: 0, view: 0, sequence: 102, by: id, with: network.signer(id),
+        chain: network.chain)
+      client.handle(.reply(replies[0]))
+    }
+    #expect(client.finished[1] == (finals > 1 ? .refuted(reason: "no") : .declined(reason: "no")))
   }
 
   @Test("There is one request at a time")
