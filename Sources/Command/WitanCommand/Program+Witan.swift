@@ -37,5 +37,6 @@ extension Program {
 }
 
 extension Laboratory {
-  static let witan = Laboratory(catalogue: .builtIn, application: .ledger, study: RollupStudy())
+  package static let witan = Laboratory(
+    catalogue: .builtIn, application: .ledger, study: RollupStudy())
 }

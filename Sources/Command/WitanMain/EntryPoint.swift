@@ -1,6 +1,10 @@
 import WitanCommand
+import WitanLaboratory
 import WitanProgram
 
 @main enum EntryPoint {
-  static func main() { Program.witan.main() }
+  static func main() {
+    TrialWorker.serveIfAsked(in: .witan)
+    Program.witan.main()
+  }
 }

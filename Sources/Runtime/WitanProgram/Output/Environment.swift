@@ -12,6 +12,8 @@ struct Environment {
   var refusesColor = false
   /// The width of the terminal; nil if there is no limit.
   var columns: Int?
+  /// The file of this program, for commands that start it again.
+  var executable = String(cString: witan_executable())
   /// Whether the user has asked the command to stop.
   var isInterrupted: @Sendable () -> Bool = { false }
   /// A monotonic clock in nanoseconds.

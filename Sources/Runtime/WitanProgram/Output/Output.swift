@@ -54,6 +54,9 @@ package final class Output {
   /// Returns whether the user pressed ctrl-C. A command that calls this must then end soon.
   package var isInterrupted: @Sendable () -> Bool { environment.isInterrupted }
 
+  /// The file of this program.
+  package var executable: String { environment.executable }
+
   package func paint(_ text: String, _ style: TextStyle?) -> String { palette.paint(text, style) }
 
   /// Prints a JSON value on a line, and flushes.

@@ -25,7 +25,7 @@ package struct ScenarioShrinker {
   /// Whether no simpler candidate was left.
   package private(set) var isFinished = false
 
-  private static let eventsPerRun: UInt64 = 100_000
+  package static let eventsPerRun: UInt64 = 100_000
 
   private var spent = 0
   private var seen: Set<Scenario> = []
@@ -51,7 +51,7 @@ package struct ScenarioShrinker {
     self.init(scenario, kind: kind, budget: budget, onAttempt: { _, _ in }) { (fails($0), 0) }
   }
 
-  init(
+  package init(
     _ scenario: Scenario, kind: Violation.Kind, budget: Int,
     onAttempt: @escaping (Int, Scenario) -> Void,
     attempt: @escaping (Scenario) -> (fails: Bool, events: UInt64)

@@ -18,6 +18,7 @@ package enum CampaignCommand {
     var folder: String?
     /// The budget for shrinking a failure, in runs.
     var shrinking = 2_000
+    var processorTime = TrialPool.defaultLimit
     var hasDetails = false
     var isDry = false
     var isFree = false
@@ -59,6 +60,7 @@ package enum CampaignCommand {
       "profile", \.profile, .oneOf(placeholder: "NAME"),
       "focus of the scenarios: \(Profile.allCases.map(\.rawValue).listed(by: "or"))"),
     .option("out", \.out, .file, "journal of the results; the same call resumes from it"),
+    .processorTime(\.processorTime),
     .flag("details", \.hasDetails, "also print what the scenarios contained and reached"),
     .flag("dry-run", \.isDry, "print the scenarios without running them"),
   ]
@@ -174,7 +176,7 @@ package enum CampaignCommand {
 extension Parameter {
   /// `--jobs`
   package static func jobs(_ field: WritableKeyPath<Root, Int?> & Sendable) -> Parameter {
-    .option("jobs", field, .integer(1...1_024), "number of threads; default: one per processor")
+    .option("jobs", field, .integer(1...1_024), "number of workers; default: one per processor")
   }
 }
 

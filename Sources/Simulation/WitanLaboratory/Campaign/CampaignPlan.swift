@@ -35,13 +35,13 @@ struct CampaignPlan: Hashable, Sendable {
 
   /// The violations that no number of faulty replicas excuses.
   var inexcusable: [Violation.Kind] {
-    [.falseEvidence, .conformance, .contradiction, .memory, .invariant, .liveness]
+    [.falseEvidence, .conformance, .contradiction, .memory, .invariant, .liveness, .trap, .hang]
       + (profile == .forks ? [.unaccountable] : [])
   }
 
   /// The violation by which a trial is counted. A fork causes many others, which must not hide an
   /// inexcusable one.
-  func verdict(of trial: Trial) -> Violation? {
+  func verdict(of trial: TrialResult) -> Violation? {
     guard profile == .forks else { return trial.verdict }
     return trial.violations.first { inexcusable.contains($0.kind) }
       ?? trial.violations.first { $0.kind == .fork } ?? trial.verdict

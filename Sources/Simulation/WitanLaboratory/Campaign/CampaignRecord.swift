@@ -27,30 +27,21 @@ struct CampaignRecord: Hashable, Sendable {
   let failure: CampaignFailure?
 
   /// Runs a scenario.
-  init(running seed: UInt64, of plan: CampaignPlan, in catalogue: Catalogue) {
+  init(running seed: UInt64, of plan: CampaignPlan, in catalogue: Catalogue, by pool: TrialPool)
+    throws
+  {
     let scenario = plan.scenario(seed, in: catalogue)
-    func failure(_ kind: Violation.Kind, _ detail: String) -> CampaignFailure {
-      CampaignFailure(seed: seed, kind: kind, detail: detail, scenario: scenario.description)
-    }
     self.seed = seed
     replicas = scenario.replicas
     drawn = scenario.features.map(\.rawValue) + scenario.cast
-    do {
-      let trial = try Trial(of: scenario, endsIfUnsafe: scenario.isWithinFaultBound)
-      reached = trial.reached.all.map(\.rawValue)
-      decided = trial.decided.rawValue
-      events = trial.events
-      isSafe = !trial.violations.contains { $0.kind.isSafety }
-      isLive = !trial.violations.contains { !$0.kind.isSafety }
-      self.failure = plan.verdict(of: trial).map { failure($0.kind, "\($0)") }
-    } catch {
-      // Every drawn scenario must be valid.
-      reached = []
-      decided = 0
-      events = 0
-      isSafe = false
-      isLive = true
-      self.failure = failure(.invariant, "\(error)")
+    let result = try pool.run(scenario)
+    reached = result.reached
+    decided = result.decided
+    events = result.events
+    isSafe = !result.violations.contains { $0.kind.isSafety }
+    isLive = !result.violations.contains { !$0.kind.isSafety }
+    failure = plan.verdict(of: result).map {
+      CampaignFailure(seed: seed, kind: $0.kind, detail: "\($0)", scenario: scenario.description)
     }
   }
 }

@@ -116,7 +116,9 @@ struct CampaignReport {
       output.line(failure.detail.onOneLine, style: .bad)
       output.line(
         "seed \(failure.seed)\(shown)\(others.count > 8 ? " and \(others.count - 8) more" : "")")
-      if let file = files[kind] { output.line("witan dashboard \(file.shellWord)") }
+      // A run that doesn't end has no timeline.
+      let viewer = kind == .trap || kind == .hang ? "replay" : "dashboard"
+      if let file = files[kind] { output.line("witan \(viewer) \(file.shellWord)") }
       let text = summary.shrunk[kind]?.scenario ?? failure.scenario
       for line in text.split(separator: "\n") { output.line("  \(line)".harmless) }
       output.line()

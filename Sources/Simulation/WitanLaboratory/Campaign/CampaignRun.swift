@@ -12,6 +12,7 @@ struct CampaignRun {
   private let plan: CampaignPlan
   private let catalogue: Catalogue
   private let workers: OrderedWork
+  private let pool: TrialPool
 
   init(_ options: CampaignCommand.Options, _ output: Output, in catalogue: Catalogue) throws {
     let space = try ScenarioSpace(
@@ -22,6 +23,7 @@ struct CampaignRun {
     plan = CampaignPlan(
       seed: options.seed, space: space, shard: options.shard, isFree: options.isFree)
     workers = OrderedWork(size: options.jobs)
+    pool = TrialPool(executable: output.executable, limit: options.processorTime)
   }
 
   func complete() throws -> ExitCode {
@@ -70,9 +72,10 @@ struct CampaignRun {
       deadline: options.span.map { start + $0.rawValue * 1_000 })
     try workers.run("scenarios", range, output) {
       indices.next().map { plan.seed(at: $0) }
-    } by: { [catalogue] seed in
-      CampaignRecord(running: seed, of: plan, in: catalogue)
-    } deliver: { _, record in
+    } by: { [catalogue, pool] seed in
+      Result { try CampaignRecord(running: seed, of: plan, in: catalogue, by: pool) }
+    } deliver: { _, result in
+      let record = try result.get()
       journal?.append(record.json)
       let kinds = summary.firsts.count
       summary.add(record)
@@ -93,8 +96,8 @@ struct CampaignRun {
     let range = WorkRange(total: UInt64(failures.count))
     try workers.run("shrinking", range, output) {
       failures.popFirst()
-    } by: { [catalogue] failure in
-      CampaignSummary.Shrunk(shrinking: failure, budget: budget, in: catalogue)
+    } by: { [catalogue, pool] failure in
+      CampaignSummary.Shrunk(shrinking: failure, budget: budget, in: catalogue, by: pool)
     } deliver: { _, shrunk in
       guard let shrunk else { return true }
       journal?.append(shrunk.json)
@@ -116,13 +119,9 @@ struct CampaignRun {
       let options =
         "--profile \(plan.profile.rawValue)\(plan.isFree ? " --free" : "")"
         + plan.constraints.map { " --\($0.name) \($0.value)" }.joined()
-      // Shrinking changes the replica and the time of the violation.
-      let again = try? Trial(of: Scenario(parsing: text, in: catalogue), seeking: kind).violations
-        .first {
-          $0.kind == kind
-        }
+      let detail = summary.shrunk[kind]?.detail ?? failure.detail
       let story = """
-        # \((again.map(\.description) ?? failure.detail).split(separator: "\n").joined(separator: " "))
+        # \(detail.split(separator: "\n").joined(separator: " "))
         # Found by witan campaign \(options) --seed \(failure.seed) --count 1
 
         """
@@ -137,14 +136,15 @@ struct CampaignRun {
 
 extension CampaignSummary.Shrunk {
   /// Nil if the failure can't be reproduced.
-  init?(shrinking failure: CampaignFailure, budget: Int, in catalogue: Catalogue) {
+  init?(
+    shrinking failure: CampaignFailure, budget: Int, in catalogue: Catalogue, by pool: TrialPool
+  ) {
     guard let scenario = try? Scenario(parsing: failure.scenario, in: catalogue),
-      (try? Trial(of: scenario))?.violations.contains(where: { $0.kind == failure.kind }) == true
+      case (let shrinker, let violation?)? = try? pool.shrink(
+        scenario, kind: failure.kind, budget: budget)
     else { return nil }
-    var shrinker = ScenarioShrinker(scenario, kind: failure.kind, budget: budget)
-    shrinker.shrink()
     self.init(
       seed: failure.seed, kind: failure.kind, scenario: shrinker.best.description,
-      attempts: UInt64(shrinker.attempts))
+      detail: violation.description, attempts: UInt64(shrinker.attempts))
   }
 }

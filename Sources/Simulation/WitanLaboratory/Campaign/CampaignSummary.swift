@@ -10,6 +10,8 @@ struct CampaignSummary: Hashable, Sendable {
     let seed: UInt64
     let kind: Violation.Kind
     let scenario: String
+    /// Its violation, whose replica and time differ from those of the drawn scenario.
+    let detail: String
     /// The number of scenarios that were run to find it.
     let attempts: UInt64
   }
@@ -148,16 +150,17 @@ extension CampaignSummary.Shrunk {
   var json: JSON {
     [
       "shrunk": .unsigned(seed), "kind": .string(kind.rawValue), "scenario": .string(scenario),
-      "attempts": .unsigned(attempts),
+      "detail": .string(detail), "attempts": .unsigned(attempts),
     ]
   }
 
   fileprivate init?(_ json: JSON) {
     guard let seed = json["shrunk"]?.unsigned,
       let kind = json["kind"]?.string.flatMap(Violation.Kind.init(rawValue:)),
-      let scenario = json["scenario"]?.string, let attempts = json["attempts"]?.unsigned
+      let scenario = json["scenario"]?.string, let detail = json["detail"]?.string,
+      let attempts = json["attempts"]?.unsigned
     else { return nil }
-    self.init(seed: seed, kind: kind, scenario: scenario, attempts: attempts)
+    self.init(seed: seed, kind: kind, scenario: scenario, detail: detail, attempts: attempts)
   }
 }
 

@@ -1,3 +1,4 @@
+import Witan
 import WitanCampaigns
 import WitanProgram
 import WitanSimulation
@@ -10,6 +11,7 @@ struct ShrinkCommand: Sendable {
   var out: String?
   var kind: Violation.Kind?
   var budget = 5_000
+  var processorTime = TrialPool.defaultLimit
 
   static func command(in laboratory: Laboratory) -> Command {
     Command(
@@ -27,6 +29,7 @@ struct ShrinkCommand: Sendable {
           "kind", \.kind, .oneOf(placeholder: "KIND"),
           "kind of violation to keep, like fork or liveness"),
         .option("runs", \.budget, .integer(1...10_000_000), "maximum number of runs"),
+        .processorTime(\.processorTime),
       ],
       examples: [
         Example(
@@ -39,13 +42,14 @@ struct ShrinkCommand: Sendable {
     ) { options, output in
       guard let file = options.file else { return .usage }
       let scenario = try ScenarioRequest.read(file, in: laboratory)
-      let trial: Trial
-      do { trial = try Trial(of: scenario) } catch {
+      do { _ = try Run(scenario) } catch {
         throw Diagnostic("the cluster can't start", remedy: "\(error)", in: file)
       }
+      let pool = TrialPool(executable: output.executable, limit: options.processorTime)
+      let trial = try pool.run(scenario, seeking: options.kind ?? scenario.namedViolation)
       guard let verdict = trial.verdict else {
         // witan simulate exits with 4 if blocks are missing at the limit.
-        let isLate = trial.decided.rawValue < scenario.blocks
+        let isLate = trial.decided < scenario.blocks
         throw Diagnostic(
           isLate
             ? "it only decides \(trial.decided) of \(scenario.blocks) blocks in time, but its faults or its limit explain that"
@@ -61,22 +65,25 @@ struct ShrinkCommand: Sendable {
           remedy: "give --kind \(found.map(\.rawValue).listed(by: "or"))", in: file)
       }
       let progress = output.progress("runs")
-      var shrinker = ScenarioShrinker(scenario, kind: kind, budget: options.budget) {
+      let (shrinker, violation) = try pool.shrink(scenario, kind: kind, budget: options.budget) {
         progress.update($0, detail: "\($1.statements) statements")
       }
-      shrinker.shrink()
       progress.finish()
-      try options.report(shrinker, of: scenario, output)
+      guard let violation else {
+        throw Diagnostic(
+          "it is slow, but its simpler forms end", remedy: "give a longer --processor-time",
+          in: file)
+      }
+      try options.report(shrinker, violation, of: scenario, output)
       return .success
     }
   }
 
   private func report(
-    _ shrinker: ScenarioShrinker, of scenario: Scenario, _ output: Output
+    _ shrinker: ScenarioShrinker, _ violation: Violation, of scenario: Scenario, _ output: Output
   ) throws {
     var best = shrinker.best
-    let violation = try Trial(of: best).violations.first { $0.kind == shrinker.kind }
-    let detail = violation.map { "\($0)" } ?? ""
+    let detail = violation.description
     best.story = [detail.split(separator: "\n").joined(separator: " ")]
     for line in best.description.split(separator: "\n") { output.line("\(line)") }
     output.line()

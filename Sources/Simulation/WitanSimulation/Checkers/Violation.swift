@@ -1,7 +1,7 @@
 import Witan
 
 /// A violation of a property.
-public struct Violation: Equatable, Sendable {
+public struct Violation: Hashable, Sendable {
   /// The violated property.
   public enum Kind: String, CaseIterable, Sendable {
     /// Two blocks were executed at one sequence number.
@@ -49,13 +49,17 @@ public struct Violation: Equatable, Sendable {
     case invariant
     /// Requests weren't executed in time.
     case liveness
+    /// The run has crashed, for example at a failed assertion.
+    case trap
+    /// The run didn't end within its processor time.
+    case hang
 
     /// Whether it is a safety property.
-    public var isSafety: Bool { self != .liveness }
+    public var isSafety: Bool { self != .liveness && self != .hang }
   }
 
   public let kind: Kind
-  /// The index of a machine, or of a client after all machines.
+  /// The index of a machine, or of a client after all machines. Negative if it concerns none.
   public let node: Int
   /// The sequence number; 0 if it concerns none.
   public let sequence: SequenceNumber
@@ -75,6 +79,7 @@ public struct Violation: Equatable, Sendable {
 extension Violation: CustomStringConvertible {
   /// For example `fork at node 2, #7, 120ms: …`.
   public var description: String {
+    guard node >= 0 else { return "\(kind.rawValue): \(detail)" }
     let location = sequence == 0 ? "" : ", #\(sequence)"
     return "\(kind.rawValue) at node \(node)\(location), \(time): \(detail)"
   }

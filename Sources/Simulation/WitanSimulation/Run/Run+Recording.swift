@@ -27,7 +27,7 @@ extension Run {
 }
 
 extension [Violation] {
-  var safetyFirst: Self { filter(\.kind.isSafety) + filter { !$0.kind.isSafety } }
+  package var safetyFirst: Self { filter(\.kind.isSafety) + filter { !$0.kind.isSafety } }
 }
 
 extension Cluster {

@@ -231,7 +231,9 @@ public struct Scenario: Hashable, Sendable {
 
   /// The kind of violation with which the story begins, as in scenarios that were saved for one.
   public var namedViolation: Violation.Kind? {
-    Violation.Kind.allCases.first { story.first?.hasPrefix("\($0.rawValue) at node ") ?? false }
+    Violation.Kind.allCases.first { kind in
+      [" at node ", ": "].contains { story.first?.hasPrefix(kind.rawValue + $0) ?? false }
+    }
   }
 
   /// The time at which all faults have ended; nil if one never does.

@@ -165,6 +165,13 @@ void witan_report_traps(void (*report)(void *), void *context) {
   pthread_once(&once, catch_traps);
 }
 
+void witan_report_crashes_to(int file) {
+  int crashes[] = {SIGILL, SIGTRAP, SIGSEGV, SIGBUS, SIGFPE, SIGABRT};
+  for (size_t index = 0; index < sizeof crashes / sizeof *crashes; index++) signal(crashes[index], SIG_DFL);
+  setrlimit(RLIMIT_CORE, &(struct rlimit){0, 0});
+  dup2(file, STDERR_FILENO);
+}
+
 // MARK: Confinement
 
 void witan_confine(unsigned long address_bytes) {

@@ -1,3 +1,5 @@
+import Harness
+
 @testable import WitanCommand
 @testable import WitanProgram
 
@@ -31,7 +33,8 @@ struct Session {
     let errors = MemorySink()
     let environment = Environment(
       output: output, errors: errors, outputIsTerminal: outputIsTerminal,
-      errorsAreTerminal: errorsAreTerminal, refusesColor: refusesColor)
+      errorsAreTerminal: errorsAreTerminal, refusesColor: refusesColor,
+      executable: ProcessCluster.witan)
     self.code = program.run(arguments, in: environment)
     self.output = output.text
     self.errors = errors.text

@@ -163,6 +163,8 @@ extern const int WITAN_SIGCHLD, WITAN_SIGKILL, WITAN_SIGTERM, WITAN_SIGXCPU;
 const char *witan_executable(void);
 const char *_Nullable witan_getenv(const char *name);
 _Noreturn void witan_exit(int code);
+/// From now on, error messages go to `file`, and a crash ends the process without a backtrace or a core dump.
+void witan_report_crashes_to(int file);
 
 /// Starts a process in a group of its own, so that Ctrl-C reaches only this one, and with default signal handling. Each word of
 /// the lists ends with a zero byte. Without an environment it has this one. It reads from `input` or, for -1, nothing; and
