@@ -5,7 +5,7 @@ public protocol ProofPolicy: ReplicatedApplication {
   associatedtype Obligation: Provable
 
   /// What the replicas must prove before a command runs. Otherwise, or after a throw, the client
-  /// gets ``ClientFailure.refuted(reason:)``.
+  /// gets ``ClientFailure/refuted(reason:)``.
   func claims(for command: Command) throws -> [Obligation]
 
   /// What a whole request needs from the solver, or nil. By default all claims of its commands must
