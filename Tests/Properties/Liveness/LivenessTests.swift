@@ -15,6 +15,29 @@ import WitanTesting
     }
   }
 
+  @Test(.cases(20)) func `each leader that censors a client delays it by at most one turn`() {
+    property { draw in
+      var scenario = Scenario()
+      scenario.replicas = draw.integer(in: 4...7)
+      scenario.clients = draw.integer(in: 2...3)
+      scenario.operations = 1
+      scenario.viewTimeout = .milliseconds(draw.integer(in: 300...500))
+      scenario.seed = 1 + draw.choice(upTo: 999_999)
+      let censors = draw.integer(in: 1...(scenario.replicas - 1) / 3)
+      scenario.adversaries = [AdversaryRole("censor", machines: NodeSet(0..<censors))]
+      // A turn lasts four time-outs. One more is for the change of leader, and one for the write.
+      let bound = scenario.viewTimeout * UInt64(5 * censors + 1)
+      scenario.blocks = 1_000
+      scenario.limit = bound + .seconds(1)
+      draw.record(scenario.description)
+      var run = try Run(scenario, keepsLog: false)
+      _ = run.complete(scenario)
+      let wait = run.waits.longestWait(until: run.cluster.now)
+      #expect(wait <= bound)
+      draw.cover(atLeast: 0.5, "a client was delayed", when: wait > scenario.viewTimeout)
+    }
+  }
+
   @Test func `no progress is demanded after half of the disks were lost`() throws {
     let trial = try Trial(of: Scenario(parsing: "replicas 6\n100ms.. wipe 0,1,2"))
     #expect(trial.violations.isEmpty && trial.reached.contains(.excused))
@@ -60,7 +83,7 @@ import WitanTesting
       var run = try Run(scenario, keepsLog: false)
       let before = run.cluster.replica(at: 1).viewTimeout
       let outcome = run.complete(scenario)
-      #expect(outcome.isLive && run.isSafe)
+      #expect(outcome.isComplete && run.isSafe)
       for machine in 0..<4 {
         #expect(run.cluster.replica(at: machine).viewTimeout >= .milliseconds(4 * latency))
         #expect(run.cluster.replica(at: machine).viewTimeout >= min(before, .seconds(2)))
@@ -92,7 +115,8 @@ import WitanTesting
       try assume(!quorum.isReached(by: VotingPower(UInt64(scenario.replicas - dead.count))))
       let trial = try Trial(of: scenario)
       #expect(trial.violations.map(\.description) == [])
-      #expect(trial.reached.contains(.excused))
+      // Service resumes once the final phase has restarted enough of them.
+      #expect(trial.reached.contains(.settled))
       // Blocks with commits on their way may still be executed.
       let late = trial.blocks.filter { $0.time > begins + .milliseconds(200) }
       #expect(late.isEmpty)

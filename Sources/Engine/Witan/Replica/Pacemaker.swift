@@ -107,8 +107,12 @@ struct Pacemaker: Sendable {
   mutating func addSync(_ span: Micros) { sync.add(span) }
 
   /// Records the end of a round. `isStuck` is true if this replica was waiting for something.
-  mutating func endRound(isStuck: Bool, of own: ReplicaID, among members: Membership) {
+  mutating func endRound(isStuck: Bool) {
     roundsWithoutProgress = isStuck ? roundsWithoutProgress + 1 : 0
+  }
+
+  /// Derives the round trip of the network from those to each member.
+  mutating func measure(at own: ReplicaID, among members: Membership) {
     guard hasNewRoundTrips else { return }
     hasNewRoundTrips = false
     let spans = members.members.compactMap { member in

@@ -70,14 +70,14 @@ extension Replica {
   /// The longest time between two statuses of a member.
   private var statusInterval: Micros {
     let laps = (members.count + StatusBody.seatsAsked - 1) / StatusBody.seatsAsked
-    return max(pacemaker.retransmission * Self.idleRounds, pacemaker.repetition) * UInt64(laps)
+    return (Self.regularInterval + tick) * UInt64(laps)
   }
 
   /// Whether a quorum is in this replica's epoch. Fewer members won't do: they may be faulty, or
   /// left behind as well. The replica assumes so until its first regular status can have been
   /// answered.
   var hearsQuorum: Bool {
-    rounds.number <= Self.idleRounds
+    rounds.regulars <= 1
       || quorum.isReached(by: members.power(of: peerStandings.map(\.peer) + [id]))
   }
 

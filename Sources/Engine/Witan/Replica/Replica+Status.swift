@@ -6,31 +6,47 @@ extension Replica {
   private static let decisionsPerAnswer: UInt64 = 8
   /// The maximum number of slots whose votes are sent in answer to one status.
   static let slotsPerAnswer: UInt64 = 16
-  /// A replica that isn't waiting sends its status once in this many rounds: it may have missed
-  /// everything.
-  static let idleRounds: UInt64 = 16
+  /// A replica that isn't waiting sends its status at this interval: it may have missed everything.
+  /// The answers measure the round trips. If the interval followed those, a bad measurement would
+  /// delay its own correction.
+  static let regularInterval = Micros.seconds(1)
 
   // MARK: Asking
 
   /// There was progress, or a view begins or ends. Ends a long pause between rounds.
   mutating func recordRoundProgress() {
-    if pacemaker.recordRoundProgress() { timers.set(.status, at: now + pacemaker.repetition) }
+    if pacemaker.recordRoundProgress() { timers.set(.status, at: now + tick) }
   }
+
+  /// The time until a round or the regular status may be due.
+  var tick: Micros { min(pacemaker.repetition, Self.regularInterval) }
 
   /// Requests everything that this replica lacks.
   mutating func beginRound(into effects: inout Effects) {
-    rounds.number &+= 1
     guard !isFollower else {
+      rounds.number &+= 1
       beginFeedRound(into: &effects)
       return timers.set(.status, at: now + feedRound)
     }
+    let isRegular = now - max(rounds.start, rounds.regularAt) >= Self.regularInterval
+    let isRound = tick < Self.regularInterval || now - rounds.beganAt >= pacemaker.repetition
+    if isRegular {
+      rounds.regulars &+= 1
+      rounds.regularAt = now
+    }
+    if isRound {
+      rounds.number &+= 1
+      rounds.beganAt = now
+    }
+    defer {
+      pacemaker.measure(at: id, among: members)
+      timers.set(.status, at: now + tick)
+    }
     // Without a seat, this replica doesn't know which of its keys the members know now.
-    // The second term changes the key between idle rounds, too.
-    let turn = rounds.number &+ rounds.number / Self.idleRounds
-    if ownSeat == nil { keyring.select(inTurn: turn) }
+    if ownSeat == nil { keyring.select(inTurn: isRegular ? rounds.regulars : rounds.number) }
     let isStuck = phase == .changingView || isBehind || isWaiting || rejoining != nil
-    let isIdleRound = rounds.number.isMultiple(of: Self.idleRounds)
-    if isStuck || isIdleRound { sendStatus(into: &effects) }
+    if isStuck && isRound || isRegular { sendStatus(into: &effects) }
+    guard isRound else { return }
     if rounds.number.isMultiple(of: 4), let viewChange = ownViewChange {
       // Repeated until the view opens: view-changes may be lost like any message (F21).
       effects.append(.send(.viewChange(viewChange), to: nil))
@@ -47,22 +63,21 @@ extension Replica {
       execution.executed >= window.high || endsEpoch(before: execution.executed.next)
     // In an idle network, no later checkpoint replaces one whose votes were missed.
     let lacksCertificate =
-      isIdleRound && executed > window.low
+      isRegular && executed > window.low
       && checkpoints.image(at: executed) != nil
       && now - pacemaker.progressAt >= pacemaker.retransmission
     let isLacking = (needsTransfer || waitsForCertificate || lacksCertificate) && !transfer.isActive
     // The others may be in an epoch that this replica doesn't know of, whatever it believes that it
     // needs.
-    if isLacking && !isRemoved || isIdleRound && !hearsQuorum { askForManifest(into: &effects) }
+    if isLacking && !isRemoved || isRegular && !hearsQuorum { askForManifest(into: &effects) }
     // A member of an earlier epoch may be a follower now, to which only its sources answer.
-    if isIdleRound, !following.sources.isEmpty, !hearsQuorum { beginFeedRound(into: &effects) }
+    if isRegular, !following.sources.isEmpty, !hearsQuorum { beginFeedRound(into: &effects) }
     endTurnForRejoining(into: &effects)
     if let split = checkpoints.findSplit(savedBefore: now - pacemaker.viewTimeout, members: members)
     {
       effects.report(.split(split))
     }
-    pacemaker.endRound(isStuck: isStuck, of: id, among: members)
-    timers.set(.status, at: now + pacemaker.repetition)
+    pacemaker.endRound(isStuck: isStuck)
   }
 
   /// Whether a request or a proposal has waited for longer than a message needs.

@@ -6,8 +6,12 @@ struct StatusRounds: Sendable {
   /// The time at which this run began.
   var start: Micros = 0
   var number: UInt64 = 0
+  var beganAt: Micros = 0
+  /// The number of regular statuses, and the time of the last one.
+  var regulars: UInt64 = 0
+  var regularAt: Micros = 0
   /// The number of queries for manifests. The number of the round won't do to choose their
-  /// receivers: an idle replica asks only in every sixteenth.
+  /// receivers: an idle replica asks only in some.
   var manifestQueries = 0
   /// The first seat that receives the next status.
   private var firstAsked = 0

@@ -45,7 +45,7 @@ public struct StatusBody: StatementBody {
   }
 
   /// The number of seats that receive a status.
-  static let seatsAsked = 16
+  package static let seatsAsked = 16
   static let unheardLimit = 64
 
   /// Whether a member should answer with whole blocks. Only three or four do: otherwise a replica

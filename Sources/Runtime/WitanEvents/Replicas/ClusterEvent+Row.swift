@@ -68,7 +68,10 @@ extension Event {
     case .askingEnded: AskingOutcome(rawValue: detail).map { .askingEnded($0, sequence) }
     case .simulationStart: .simulationStart(machines: value)
     case .simulationEnd: .simulationEnd(events: value)
-    case .violationFound: .violationFound(sequence, instant: Micros(value), isSafety: detail != 0)
+    case .violationFound:
+      .violationFound(
+        sequence, instant: Micros(value),
+        of: Guarantee(rawValue: UInt8(clamping: detail)) ?? .safety)
     case .runJudged: .runJudged(violations: value)
     case .scenarioRun: .scenarioRun(exceedsFaultBound: detail != 0)
     case .textPiece: .textPiece(piece)
@@ -181,8 +184,9 @@ extension ClusterEvent {
       Self.row(.askingEnded, block, detail: outcome.rawValue)
     case .simulationStart(let machines): Self.row(.simulationStart, value: machines)
     case .simulationEnd(let events): Self.row(.simulationEnd, value: events)
-    case .violationFound(let block, let instant, let isSafety):
-      Self.row(.violationFound, block, value: instant.rawValue, detail: isSafety ? 1 : 0)
+    case .violationFound(let block, let instant, let guarantee):
+      Self.row(
+        .violationFound, block, value: instant.rawValue, detail: numericCast(guarantee.rawValue))
     case .runJudged(let violations): Self.row(.runJudged, value: violations)
     case .scenarioRun(let exceedsFaultBound):
       Self.row(.scenarioRun, detail: exceedsFaultBound ? 1 : 0)

@@ -80,7 +80,7 @@ public enum ClusterEvent: Hashable, Sendable {
 
   case simulationStart(machines: UInt64)
   case simulationEnd(events: UInt64)
-  case violationFound(SequenceNumber?, instant: Micros, isSafety: Bool)
+  case violationFound(SequenceNumber?, instant: Micros, of: Guarantee)
   case runJudged(violations: UInt64)
   case scenarioRun(exceedsFaultBound: Bool)
   /// Up to eight bytes of a text that belongs to the last other event.
@@ -112,4 +112,11 @@ public struct Conviction: Hashable, Sendable {
   public let view: View
   public let sequence: SequenceNumber?
   public let digest: UInt64
+}
+
+/// The part of a run's verdict that a violation concerns.
+public enum Guarantee: UInt8, Sendable {
+  case liveness, safety
+  /// Memory stays within its bounds, and queues become empty.
+  case resources
 }

@@ -6,7 +6,7 @@ package struct RecordedJudgement: EventView {
     package let time: Micros
     package let node: NodeID
     package let block: SequenceNumber?
-    package let isSafety: Bool
+    package let guarantee: Guarantee
     package let text: String
   }
 
@@ -37,10 +37,10 @@ package struct RecordedJudgement: EventView {
   /// Those of safety come first.
   package var violations: [Finding] {
     entries(of: .violationFound).compactMap { event, text in
-      guard case .violationFound(let block, let time, let isSafety) = event.content else {
+      guard case .violationFound(let block, let time, let guarantee) = event.content else {
         return nil
       }
-      return Finding(time: time, node: event.actor, block: block, isSafety: isSafety, text: text)
+      return Finding(time: time, node: event.actor, block: block, guarantee: guarantee, text: text)
     }
   }
 
@@ -55,16 +55,22 @@ package struct RecordedJudgement: EventView {
       $0.event.content == .scenarioRun(exceedsFaultBound: true)
     }
     return violations.first.map {
-      Self.headline($0.text, isSafety: $0.isSafety, exceedsFaultBound: exceedsFaultBound)
+      Self.headline($0.text, guarantee: $0.guarantee, exceedsFaultBound: exceedsFaultBound)
     }
   }
 
   package static func headline(
-    _ violation: String, isSafety: Bool, exceedsFaultBound: Bool
+    _ violation: String, guarantee: Guarantee, exceedsFaultBound: Bool
   ) -> String {
     let reason =
       exceedsFaultBound
       ? " beyond the fault bound (a third or more of the voting power is Byzantine)" : ""
-    return "\(isSafety ? "Safety" : "Liveness") was violated\(reason): \(violation)"
+    let name =
+      switch guarantee {
+      case .safety: "Safety"
+      case .liveness: "Liveness"
+      case .resources: "A limit on resources"
+      }
+    return "\(name) was violated\(reason): \(violation)"
   }
 }

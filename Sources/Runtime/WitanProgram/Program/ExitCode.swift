@@ -12,8 +12,9 @@ package enum ExitCode: Int32, CaseIterable, Sendable {
   /// A failure of the environment: a full disk, a missing library.
   case environment = 5
 
-  /// The code of a run. Safety takes precedence over liveness.
-  package init(isSafe: Bool, isLive: Bool) {
-    self = !isSafe ? .safety : isLive ? .success : .liveness
+  /// The code of a run. Safety takes precedence over liveness, and that over the limits on
+  /// resources.
+  package init(isSafe: Bool, isLive: Bool, isBounded: Bool = true) {
+    self = !isSafe ? .safety : !isLive ? .liveness : isBounded ? .success : .bad
   }
 }

@@ -36,9 +36,9 @@ package struct StrategySearch: Sendable {
     let sent: MessageKinds
     let events: UInt64
 
-    /// Runs a scenario. The final requests of a trial would double the time of a short one.
+    /// Runs a scenario.
     package init(of scenario: Scenario) throws {
-      let trial = try Trial(of: scenario, demandsService: false) {
+      let trial = try Trial(of: scenario) {
         [Impact($0, blocks: scenario.blocks)]
       }
       guard let impact = Impact(in: trial) else {

@@ -1,3 +1,4 @@
+import Witan
 import WitanCampaigns
 import WitanSimulation
 import WitanText
@@ -24,6 +25,8 @@ struct CampaignRecord: Hashable, Sendable {
   let events: UInt64
   let isSafe: Bool
   let isLive: Bool
+  let isBounded: Bool
+  let longestWait: Micros
   let failure: CampaignFailure?
 
   /// Runs a scenario.
@@ -38,8 +41,10 @@ struct CampaignRecord: Hashable, Sendable {
     reached = result.reached
     decided = result.decided
     events = result.events
-    isSafe = !result.violations.contains { $0.kind.isSafety }
-    isLive = !result.violations.contains { !$0.kind.isSafety }
+    isSafe = result.violations.keep(.safety)
+    isLive = result.violations.keep(.liveness)
+    isBounded = result.violations.keep(.resources)
+    longestWait = result.longestWait
     failure = plan.verdict(of: result).map {
       CampaignFailure(seed: seed, kind: $0.kind, detail: "\($0)", scenario: scenario.description)
     }
@@ -52,7 +57,8 @@ extension CampaignRecord {
     let record: JSON = [
       "seed": .unsigned(seed), "replicas": .count(replicas), "drawn": .strings(drawn),
       "reached": .strings(reached), "decided": .unsigned(decided), "events": .unsigned(events),
-      "safe": .bool(isSafe), "live": .bool(isLive),
+      "safe": .bool(isSafe), "live": .bool(isLive), "bounded": .bool(isBounded),
+      "wait": .unsigned(longestWait.rawValue),
     ]
     guard let failure else { return record }
     let reason: JSON = [
@@ -75,6 +81,8 @@ extension CampaignRecord {
     self.events = events
     self.isSafe = isSafe
     self.isLive = isLive
+    isBounded = json["bounded"]?.bool ?? true
+    longestWait = Micros(json["wait"]?.unsigned ?? 0)
     self.drawn = drawn.compactMap(\.string)
     self.reached = reached.compactMap(\.string)
     guard let name = json["kind"]?.string else {

@@ -15,7 +15,9 @@ struct CampaignReport {
 
   /// A profile that exceeds the fault bound succeeds if that leads to forks.
   var exitCode: ExitCode {
-    guard isCanary else { return ExitCode(isSafe: summary.isSafe, isLive: summary.isLive) }
+    guard isCanary else {
+      return ExitCode(isSafe: summary.isSafe, isLive: summary.isLive, isBounded: summary.isBounded)
+    }
     guard isExcused else { return .safety }
     return isSharp ? .success : .bad
   }
@@ -59,6 +61,9 @@ struct CampaignReport {
         "decided", "\(Human.count(summary.decided)) blocks, \(Human.count(summary.events)) events"),
       fact("safe", summary.scenarios - summary.safe, isCanary ? .doubtful : .bad),
       fact("live", summary.scenarios - summary.live, .bad),
+      fact("bounded", summary.scenarios - summary.bounded, .bad),
+      .text("excused", "\(Human.count(summary.excused)) without a quorum of correct members"),
+      .text("max wait", "\(Human.time(summary.longestWait)) for one request"),
     ]
     if summary.plan.profile == .forks, isSharp {
       let audits =

@@ -1,3 +1,4 @@
+import Witan
 import WitanCampaigns
 import WitanSimulation
 import WitanText
@@ -23,6 +24,8 @@ struct CampaignSummary: Hashable, Sendable {
   private(set) var scenarios: UInt64 = 0
   private(set) var safe: UInt64 = 0
   private(set) var live: UInt64 = 0
+  private(set) var bounded: UInt64 = 0
+  private(set) var longestWait: Micros = 0
   private(set) var decided: UInt64 = 0
   private(set) var events: UInt64 = 0
   /// Scenarios by number of replicas, by drawn feature or adversary, and by reached state.
@@ -44,11 +47,16 @@ struct CampaignSummary: Hashable, Sendable {
 
   var isSafe: Bool { safe == scenarios }
   var isLive: Bool { live == scenarios }
+  var isBounded: Bool { bounded == scenarios }
+  /// The number of scenarios in which no quorum existed.
+  var excused: UInt64 { reached[Milestone.excused.rawValue] ?? 0 }
 
   mutating func add(_ record: CampaignRecord) {
     scenarios += 1
     if record.isSafe { safe += 1 }
     if record.isLive { live += 1 }
+    if record.isBounded { bounded += 1 }
+    longestWait = max(longestWait, record.longestWait)
     // Wraps: the numbers may come from a file.
     decided &+= record.decided
     events &+= record.events
@@ -74,6 +82,8 @@ struct CampaignSummary: Hashable, Sendable {
     scenarios += other.scenarios
     safe += other.safe
     live += other.live
+    bounded += other.bounded
+    longestWait = max(longestWait, other.longestWait)
     decided &+= other.decided
     events &+= other.events
     sizes.merge(other.sizes, uniquingKeysWith: +)
@@ -185,6 +195,8 @@ extension CampaignSummary {
     let sizes = sizes.sorted { $0.key < $1.key }
     return [
       "scenarios": .unsigned(scenarios), "safe": .unsigned(safe), "live": .unsigned(live),
+      "bounded": .unsigned(bounded), "excused": .unsigned(excused),
+      "longestWaitMillis": .millis(longestWait),
       "forks": .unsigned(forks), "violations": .array(failures),
       "reached": shares(Milestone.allCases.map(\.rawValue), of: reached),
       "drawn": shares(Feature.allCases.map(\.rawValue) + Adversaries.all.map(\.name), of: drawn),

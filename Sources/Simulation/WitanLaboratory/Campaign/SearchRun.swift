@@ -83,7 +83,7 @@ struct SearchRun {
         file.map { "witan dashboard \($0.shellWord)" }),
       Fact("wallSeconds", .number(wall), "searched for", Human.time(nanoseconds: wall * 1e9)),
     ])
-    return ExitCode(isSafe: worst.verdict?.kind.isSafety != true, isLive: worst.verdict == nil)
+    return ExitCode(of: worst.verdict.map { [$0] } ?? [])
   }
 
   /// Runs generations until a violation is found, or the number of scenarios or the time is over.

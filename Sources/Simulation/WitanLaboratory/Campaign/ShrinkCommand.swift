@@ -48,7 +48,6 @@ struct ShrinkCommand: Sendable {
       let pool = TrialPool(executable: output.executable, limit: options.processorTime)
       let trial = try pool.run(scenario, seeking: options.kind ?? scenario.namedViolation)
       guard let verdict = trial.verdict else {
-        // witan simulate exits with 4 if blocks are missing at the limit.
         let isLate = trial.decided < scenario.blocks
         throw Diagnostic(
           isLate

@@ -9,6 +9,7 @@ struct TrialResult: Sendable {
   var reached: [String] = []
   var decided: UInt64 = 0
   var events: UInt64 = 0
+  var longestWait: Micros = 0
 
   /// The first safety violation, or else the first violation.
   var verdict: Violation? { violations.safetyFirst.first }
@@ -20,7 +21,7 @@ extension TrialResult {
   init(_ trial: Trial) {
     self.init(
       violations: trial.violations, reached: trial.reached.all.map(\.rawValue),
-      decided: trial.decided.rawValue, events: trial.events)
+      decided: trial.decided.rawValue, events: trial.events, longestWait: trial.longestWait)
   }
 
   /// A trial that didn't get to its verdict.
@@ -39,15 +40,18 @@ extension TrialResult {
     return [
       "violations": .array(violations), "reached": .strings(reached),
       "decided": .unsigned(decided), "events": .unsigned(events),
+      "wait": .unsigned(longestWait.rawValue),
     ]
   }
 
   init?(_ json: JSON) {
     guard let all = json["violations"]?.array, let reached = json["reached"]?.array,
-      let decided = json["decided"]?.unsigned, let events = json["events"]?.unsigned
+      let decided = json["decided"]?.unsigned, let events = json["events"]?.unsigned,
+      let wait = json["wait"]?.unsigned
     else { return nil }
     self.init(
-      violations: [], reached: reached.compactMap(\.string), decided: decided, events: events)
+      violations: [], reached: reached.compactMap(\.string), decided: decided, events: events,
+      longestWait: Micros(wait))
     for found in all {
       guard let kind = found["kind"]?.string.flatMap(Violation.Kind.init(rawValue:)),
         let block = found["block"]?.unsigned, let detail = found["detail"]?.string,

@@ -94,7 +94,7 @@ struct TwinsCommand: Sendable {
     var smallest = String?.none
     if let found {
       let kind = found.violation.kind
-      code = kind.isSafety ? .safety : .liveness
+      code = ExitCode(isSafe: !kind.isSafety, isLive: kind.guarantee != .liveness, isBounded: false)
       var shrinker = ScenarioShrinker(found.scenario, kind: kind, budget: budget)
       shrinker.shrink()
       var best = shrinker.best

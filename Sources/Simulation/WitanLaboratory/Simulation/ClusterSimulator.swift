@@ -72,6 +72,9 @@ extension RunFigures {
           Double(statistics.messages) / blocks),
         Value(
           Figure("bytesPerBlock", "bytes per block", "bytes"), Double(statistics.bytes) / blocks),
+        Value(
+          Figure("complete", "runs that decided all blocks", .share),
+          judgement.outcome.isComplete ? 1 : 0),
         Value(Figure("safe", "safe runs", .share), judgement.isSafe ? 1 : 0),
         Value(Figure("live", "live runs", .share), judgement.isLive ? 1 : 0),
       ])

@@ -69,7 +69,8 @@ package enum ReplayCommand {
       }
       let code = try show(&run, scenario, options, output)
       if code != .success {
-        let property = code == .safety ? "safety" : "liveness"
+        let property =
+          code == .safety ? "safety" : code == .liveness ? "liveness" : "a limit on resources"
         output.warning("\(property) was violated; see witan replay \(file.shellWord)")
       }
       return code

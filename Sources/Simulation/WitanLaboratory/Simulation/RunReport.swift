@@ -1,4 +1,5 @@
 import Witan
+import WitanEvents
 import WitanProgram
 import WitanProofs
 import WitanSimulation
@@ -15,21 +16,12 @@ struct RunReport {
   /// What each member has earned and lost, if the application pays them.
   var rewards: [[Fact]]?
 
-  var exitCode: ExitCode { ExitCode(isSafe: judgement.isSafe, isLive: judgement.isLive) }
+  var exitCode: ExitCode { ExitCode(of: findings) }
 
   private var outcome: Run.Outcome { judgement.outcome }
   private var finality: Percentiles? { Percentiles(run.finalities) }
 
-  /// The violations. A run that missed its goal has one even if no checker demanded progress.
-  var findings: [Violation] {
-    guard !outcome.isLive, !isInterrupted, judgement.violations.isEmpty else {
-      return judgement.violations
-    }
-    let detail = (["\(livenessProblem)."] + reasons.prefix(1)).joined(separator: " ")
-    return [
-      Violation(kind: .liveness, node: -1, sequence: 0, detail: detail, time: run.lastDecision ?? 0)
-    ]
-  }
+  var findings: [Violation] { judgement.violations }
 
   func print(to output: Output, withDetails: Bool) {
     output.headline(run.headline(for: findings, in: scenario))
@@ -67,10 +59,8 @@ struct RunReport {
       Fact("application", .string(scenario.application.name)),
       Fact("judge", .string(scenario.judge.rawValue)),
       Fact("claims", .count(run.claims), scenario.judge == .none ? nil : "claims", claims),
-      verdict("safe", judgement.isSafe, safetyProblem),
-      isInterrupted
-        ? Fact("live", nil, "live", "unknown: interrupted", .doubtful)
-        : verdict("live", judgement.isLive, livenessProblem),
+      verdict("safe", of: .safety), liveness, verdict("bounded", of: .resources),
+      Fact("excused", .bool(judgement.excuse != nil)), Fact("complete", .bool(outcome.isComplete)),
       Fact("headline", .optional(run.headline(for: findings, in: scenario), JSON.string)),
       Fact("reasons", .strings(reasons)),
       Fact("views", .count(run.viewChanges.count + 1), "views", views),
@@ -150,26 +140,32 @@ struct RunReport {
       + (suspicions == 0 ? "" : ", \(suspicions.counted("leader")) suspected")
   }
 
-  private func verdict(_ name: String, _ holds: Bool, _ problem: String) -> Fact {
-    Fact(name, .bool(holds), name, holds ? "yes" : "no: \(problem)", holds ? .good : .bad)
+  private func verdict(_ name: String, of guarantee: Guarantee) -> Fact {
+    let count = findings.count { $0.kind.guarantee == guarantee }
+    return count == 0
+      ? Fact(name, true, name, "yes", .good)
+      : Fact(name, false, name, "no: \(count.counted("violation"))", .bad)
   }
 
-  private var safetyProblem: String {
-    judgement.violations.count(where: \.kind.isSafety).counted("violation")
-  }
-
-  private var livenessProblem: String {
-    if outcome.isLive { return "requests remained unanswered after all faults were repaired" }
-    return outcome.decidedAt == nil
-      ? "blocks are missing at the limit of \(scenario.limit)"
-      : "the last requests weren't executed"
+  private var liveness: Fact {
+    if isInterrupted { return Fact("live", nil, "live", "unknown: interrupted", .doubtful) }
+    let reservation: String? =
+      if !findings.isEmpty {
+        "not judged after a violation"
+      } else if judgement.excuse != nil {
+        "not demanded: no quorum of correct members exists"
+      } else if !outcome.isComplete {
+        "yes on a repaired network, but blocks were missing at the limit of \(scenario.limit)"
+      } else { nil }
+    guard judgement.isLive, let reservation else { return verdict("live", of: .liveness) }
+    return Fact("live", true, "live", reservation, .doubtful)
   }
 
   // MARK: Reasons
 
   /// The reasons for missing progress. Violations have their own list.
   private var reasons: [String] {
-    guard !outcome.isLive, !isInterrupted else { return [] }
+    guard !outcome.isComplete, !isInterrupted else { return [] }
     var sentences: [String] = []
     if case .tooManyFaulty(let power, let bound) = outcome.noProgressReason {
       let faulty = run.cluster.text(of: power)
@@ -178,7 +174,7 @@ struct RunReport {
         "Progress isn't guaranteed (faulty replicas: \(faulty), tolerated: \(tolerated)).")
     }
     sentences += outcome.diagnosis?.sentences ?? []
-    if outcome.noProgressReason == nil, outcome.decidedAt == nil, wasDeciding {
+    if outcome.noProgressReason == nil, wasDeciding {
       sentences.append("Blocks were still being decided; give a longer --limit.")
     }
     return sentences
@@ -226,6 +222,14 @@ struct RunReport {
     if count > 0 { row("forwarded requests", count, bytes) }
     row("total", statistics.messages, statistics.bytes, .strong)
     return table
+  }
+}
+
+extension ExitCode {
+  init(of violations: [Violation]) {
+    self.init(
+      isSafe: violations.keep(.safety), isLive: violations.keep(.liveness),
+      isBounded: violations.keep(.resources))
   }
 }
 

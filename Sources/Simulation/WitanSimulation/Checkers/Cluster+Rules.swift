@@ -15,7 +15,7 @@ extension Cluster {
       machines[sender].isHonest || !faulty.contains(sender) || exceedsFaultBound(at: index)
     {
       let uptime = machines[index].clock.monotonic(at: fabric.now)
-      machines[index].timeouts.add(roundTrip: uptime - status.body.probe.sentAt, to: sender)
+      machines[index].timeouts.add(roundTrip: uptime - status.body.probe.sentAt)
     }
     guard !machines[sender].isHonest, attackers.judged < Self.judgedLimit,
       let rule = ruleBroken(by: content, from: sender, at: index)

@@ -9,7 +9,7 @@ struct Connections: Sendable {
   /// The voting power of the core.
   let power: VotingPower
 
-  init(in cluster: Cluster) {
+  init(in cluster: Cluster, among chosen: NodeSet? = nil) {
     let faulty = cluster.faulty
     var members = cluster.genesis.members
     var epoch: Epoch = 0
@@ -22,7 +22,8 @@ struct Connections: Sendable {
     }
     self.members = members
     let live = cluster.machines.indices.filter { node in
-      !faulty.contains(node) && cluster.machines[node].state == .running
+      chosen?.contains(node) ?? true && !faulty.contains(node)
+        && cluster.machines[node].state == .running
         && !cluster.machines[node].disk.isFull && members.seat(of: cluster.machines[node].id) != nil
     }
     func power(of nodes: some Sequence<Int>) -> VotingPower {
@@ -89,12 +90,13 @@ package enum NoProgressReason: Hashable, Sendable, CustomStringConvertible {
   case split
 
   /// Checks the present state of a cluster; nil if progress can be demanded.
-  package init?(for cluster: Cluster) {
-    let connections = Connections(in: cluster)
+  package init?(for cluster: Cluster) { self.init(for: cluster, Connections(in: cluster)) }
+
+  init?(for cluster: Cluster, _ connections: Connections) {
     let quorum = connections.members.quorum
     let power = connections.members.power(of: Set(cluster.faulty.map(cluster.name(of:))))
     // Members that lost their journal count as faulty until they vote again.
-    let voters = connections.core.filter { !cluster.replica(at: $0).hasLostVotes }
+    let voters = connections.core.filter(cluster.isFit)
     let misled = cluster.misled(among: connections.core)
     let sound = voters.filter { !misled.contains($0) }.map(cluster.name(of:))
     let voting = connections.members.power(of: voters.map(cluster.name(of:)))

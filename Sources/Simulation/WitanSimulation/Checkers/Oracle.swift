@@ -25,10 +25,8 @@ package struct Oracle: Sendable {
   package private(set) var memory = MemoryChecker()
   /// Additional checkers. They receive all observations.
   package var others: [any Checker] = []
-  /// Violations of liveness.
+  /// The findings of the final phase.
   package private(set) var liveness = Findings()
-  /// Checks liveness under load; nil until a scenario runs, and after its first violation.
-  var progress: ProgressChecker?
   /// The block that completed the first fork, until the disks are audited.
   private var unaudited: BlockHeader?
   private var corruptions = 0
@@ -62,11 +60,8 @@ package struct Oracle: Sendable {
     cluster.beginConformance()
   }
 
-  /// Whether no safety violation was found.
+  /// Whether no checker has objected to a step.
   package var isSafe: Bool { findings.allSatisfy { $0.count == 0 } }
-
-  /// Whether a liveness violation was found.
-  var hasStalled: Bool { liveness.count > 0 }
 
   /// All violations, by time.
   package var violations: [Violation] {
@@ -134,19 +129,12 @@ package struct Oracle: Sendable {
     if let fork = unaudited.take() {
       accountability.audit(fork: fork.height, in: fork.epoch, of: cluster)
     }
-    if let due = progress?.due, cluster.fabric.now >= due { inspectProgress(of: cluster) }
     if let node = urgent.take() { memory.inspect(at: [node], of: cluster, context: context) }
     let pause = max(128, cluster.configuration.parameters.window) * UInt64(cluster.machineCount)
     guard cluster.fabric.events - inspectedAt >= pause else { return }
     inspectedAt = cluster.fabric.events
     memory.inspect(at: CollectionOfOne(nextInspected), of: cluster, context: context)
     nextInspected = (nextInspected + 1) % cluster.machineCount
-  }
-
-  /// Checks the bounds on progress, if the faults have ended.
-  mutating func inspectProgress(of cluster: Cluster) {
-    guard isSafe, let detail = progress?.inspect(cluster, context) else { return }
-    recordStall("\(detail): \(Diagnosis(of: cluster))", at: cluster.fabric.now)
   }
 
   mutating func auditDisks(of cluster: Cluster) { accountability.auditDisks(of: cluster) }
@@ -160,7 +148,6 @@ package struct Oracle: Sendable {
     if !others.isEmpty {
       for index in others.indices { others[index].observe(observation) }
     }
-    progress?.observe(observation)
     completions.observe(observation)
     switch observation.event {
     case .sent(.manifest, _): certificates.observe(observation)
@@ -243,14 +230,8 @@ package struct Oracle: Sendable {
     }
   }
 
-  mutating func recordLeak(of resource: String, at node: Int, time: Micros) {
-    lapses.add(
-      .leak, node: node, time: time, detail: "the network is idle, but nothing resets \(resource)")
-  }
-
-  /// Records a liveness violation.
-  mutating func recordStall(_ detail: String, at time: Micros) {
-    progress = nil
-    liveness.add(.liveness, node: 0, time: time, agreement.length, detail: detail)
+  /// Records a finding of the final phase.
+  mutating func record(_ kind: Violation.Kind, _ detail: String, at time: Micros) {
+    liveness.add(kind, node: -1, time: time, agreement.length, detail: detail)
   }
 }

@@ -1,21 +1,17 @@
 import Witan
 
 /// The limits of a machine's time-outs, from the delays that the simulator has caused since the
-/// machine started. Faulty members add nothing to them. The checks of progress may therefore count
-/// in these time-outs.
+/// machine started. Faulty members add nothing to them.
 struct TimeoutRules: Sendable {
   /// The longest round trip to a correct peer, and the longest write or check, with its wait.
   private var longestRoundTrip: Micros = 0
   private var longestTask: Micros = 0
-  /// The latest round trips to each correct peer.
-  private var recent: [Int: [Micros]] = [:]
   private var taskStarts: [UInt32: Micros] = [:]
   /// The number of views that the machine has left before their turns ended.
   var suspicions: UInt64 = 0
 
-  mutating func add(roundTrip: Micros, to peer: Int) {
+  mutating func add(roundTrip: Micros) {
     longestRoundTrip = max(longestRoundTrip, roundTrip)
-    recent[peer] = recent[peer, default: []].suffix(7) + [roundTrip]
   }
 
   /// A correct peer's answer is checked. It has waited in the inbox if that peer had to rest.
@@ -37,23 +33,17 @@ struct TimeoutRules: Sendable {
     if replica.turn > max(Micros(replica.parameters.viewTimeout) * 4, replica.viewTimeout * 2) {
       return "its turns last \(replica.turn)"
     }
-    return allows(replica, roundTrip: longestRoundTrip)
+    return allows(replica)
       ? nil
       : "its time-out is \(replica.viewTimeout), although no round trip took more than \(longestRoundTrip)"
   }
 
-  /// Whether the time-out no longer reflects delays that have ended.
-  func hasRecovered(_ replica: borrowing Replica) -> Bool {
-    // any order: only the maximum counts
-    allows(replica, roundTrip: recent.values.joined().max() ?? 0)
-  }
-
   /// Eight round trips, each with a write and a check: see `Documentation/Reference/Consensus.md`.
-  private func allows(_ replica: borrowing Replica, roundTrip: Micros) -> Bool {
+  private func allows(_ replica: borrowing Replica) -> Bool {
     let factor = UInt64(1) << min(replica.backoff, 40)
     let measured =
       Micros(replica.parameters.minimumViewTimeout)
-      + (roundTrip + longestTask * 2 + .milliseconds(1)) * 8
+      + (longestRoundTrip + longestTask * 2 + .milliseconds(1)) * 8
     let initial = min(
       Micros(replica.parameters.viewTimeout) * factor, Micros(replica.parameters.maximumViewTimeout)
     )

@@ -1,4 +1,5 @@
 import Witan
+import WitanEvents
 
 /// A violation of a property.
 public struct Violation: Hashable, Sendable {
@@ -55,7 +56,15 @@ public struct Violation: Hashable, Sendable {
     case hang
 
     /// Whether it is a safety property.
-    public var isSafety: Bool { self != .liveness && self != .hang }
+    public var isSafety: Bool { guarantee == .safety }
+
+    package var guarantee: Guarantee {
+      switch self {
+      case .liveness, .timeout, .hang: .liveness
+      case .memory, .leak: .resources
+      default: .safety
+      }
+    }
   }
 
   public let kind: Kind

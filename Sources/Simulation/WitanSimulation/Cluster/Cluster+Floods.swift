@@ -21,7 +21,7 @@ extension Cluster {
     guard case .flood(let flood) = fault.effect else { return }
     let first = Self.stranger + UInt64(event.number) * Self.strangerConnections
     let connections = first..<first + Self.strangerConnections
-    guard fabric.now < fault.ends ?? fault.begins + Self.longestFlood else {
+    guard !faultPlan.isFrozen, fabric.now < fault.ends ?? fault.begins + Self.longestFlood else {
       for index in machines.indices where machines[index].isUp {
         for connection in connections { handStranger(.clientLeft(connection), to: index) }
       }

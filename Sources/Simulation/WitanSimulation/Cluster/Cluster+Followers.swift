@@ -29,20 +29,18 @@ extension Cluster {
     fabric.seatedFollowers = members.map { Int($0.id.rawValue) }.filter(fabric.followers.contains)
   }
 
-  /// The admitted followers that a chain of correct, running and connected sources links to some
+  /// The admitted followers that a chain of repaired sources links to some
   /// members.
-  func followers(fedBy members: NodeSet) -> [Int] {
+  func followers(fedBy members: NodeSet, among repaired: NodeSet) -> [Int] {
     let faulty = faulty
     let admitted = Set(governance.followers.map(\.id))
     var reached = members
     return fabric.followers.filter { node in
       let isFed = sources(of: node).map { Int($0.rawValue) }.contains {
-        reached.contains($0) && machines[$0].bug == nil
-          && Connections.areConnected($0, node, in: self) && hasLineage(at: $0, for: node)
+        reached.contains($0) && hasLineage(at: $0, for: node)
       }
       guard isFed, admitted.contains(name(of: node)), !faulty.contains(node),
-        machines[node].state == .running,
-        !machines[node].disk.isFull, machines[node].bug == nil
+        repaired.contains(node), machines[node].isUp
       else { return false }
       reached.insert(node)
       return true

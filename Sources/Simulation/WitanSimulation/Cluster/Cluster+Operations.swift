@@ -109,10 +109,7 @@ extension Cluster {
       by: configuration.parameters.sessionHorizon / 2)
   }
 
-  /// The median latency.
-  private var typicalLatency: Micros {
-    Micros(fabric.network.conditions.quality.latency.sample(1 << 63))
-  }
+  var typicalLatency: Micros { Micros(fabric.network.conditions.quality.latency.median) }
 
   /// Gives a replica an additional key, for a later epoch.
   package mutating func give(_ signer: Signer, to id: ReplicaID) {

@@ -63,7 +63,9 @@ extension Cluster {
 
   private mutating func perform(_ action: consuming HostAction, at index: Int) {
     switch copy action {
-    case .send(let message, let receiver): send(message, from: index, to: receiver)
+    case .send(let message, let receiver):
+      if case .commit = message { machines[index].disk.awaitsFirstVote = false }
+      send(message, from: index, to: receiver)
     case .reply(let reply, let connections): send(reply, from: index, over: connections)
     case .answer(let answer, let connections): send(answer, from: index, over: connections)
     case .report(let report): record(report, at: index)

@@ -10,6 +10,7 @@ extension Cluster {
 
   /// A planned fault begins or ends.
   mutating func changeFault(_ event: ScheduledEvent) {
+    guard !faultPlan.isFrozen else { return }
     let fault = faultPlan.parts[Int(event.number)]
     let begins = event.node == 1
     fabric.emit(.reports, 0, .planned(fault.origin, begins: begins))

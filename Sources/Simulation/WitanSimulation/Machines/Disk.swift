@@ -56,6 +56,8 @@ package struct Disk: Sendable {
 
   /// Distinguishes the journal from those that the machine has lost.
   var number: UInt32 = 0
+  /// Whether it replaces a lost journal, and its machine hasn't sent a commit since.
+  var awaitsFirstVote = false
   /// The host's steps that aren't checked yet, and the numbers of those that are synced, that a
   /// crash has left on the disk, and that the write in progress completes.
   var steps: [Engine.Output] = []
@@ -180,6 +182,7 @@ package struct Disk: Sendable {
 
   mutating func moveJournalAside(for next: UInt32) {
     number = next
+    awaitsFirstVote = true
     steps = []
     stepCounts = (0, 0, 0)
     aside = remains.records

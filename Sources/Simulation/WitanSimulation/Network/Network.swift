@@ -55,6 +55,8 @@ struct Network: Sendable {
   private var rules: [Rule] = []
   private(set) var cuts: [Cut] = []
   private(set) var clogs: [Clog] = []
+  /// The nodes whose links have the median latency, and no fault.
+  private var favoured: NodeSet = []
   private let dice: Dice
   /// The number of messages sent by each node.
   private var sent: [UInt64]
@@ -81,10 +83,10 @@ struct Network: Sendable {
   var nodes: Int { sent.count }
 
   private mutating func updateLinks() {
-    hasNarrowNodes = conditions.nodeBandwidth != nil
+    hasNarrowNodes = conditions.nodeBandwidth != nil && favoured.isEmpty
     hasCuts = !cuts.isEmpty
     isQuiet =
-      rules.isEmpty && cuts.isEmpty && clogs.isEmpty && lane.quality.isPlain
+      favoured.isEmpty && rules.isEmpty && cuts.isEmpty && clogs.isEmpty && lane.quality.isPlain
       && conditions.nodeBandwidth == nil && conditions.stabilisation == nil
   }
 
@@ -98,6 +100,11 @@ struct Network: Sendable {
 
   mutating func set(_ quality: LinkQuality, from: NodeSet, to: NodeSet, cause: Int) {
     rules.append(Rule(cause: cause, senders: from, receivers: to, lane: Lane(quality)))
+    updateLinks()
+  }
+
+  mutating func favour(_ nodes: NodeSet) {
+    favoured = nodes
     updateLinks()
   }
 
@@ -133,15 +140,17 @@ struct Network: Sendable {
     return dice.narrowed(to: UInt64(node)).narrowed(to: sent[node])
   }
 
-  func isCut(from: Int, to: Int) -> Bool { cuts.contains { $0.severs(from, to) } }
+  func isCut(from: Int, to: Int) -> Bool {
+    !isFavoured(from, to) && cuts.contains { $0.severs(from, to) }
+  }
 
-  /// The usual quality, and that of each changed link that isn't cut.
-  var qualities: [LinkQuality] {
-    [lane.quality] + rules.map(\.lane.quality).filter { $0.loss < 1 && $0.corrupt < 1 }
+  private func isFavoured(_ from: Int, _ to: Int) -> Bool {
+    favoured.contains(from) && favoured.contains(to)
   }
 
   /// Whether messages can currently get through from one node to another.
   func carries(from: Int, to: Int) -> Bool {
+    if isFavoured(from, to) { return true }
     if isCut(from: from, to: to) || clogs.contains(where: { $0.holds(from, to) }) { return false }
     let rule = rules.last { $0.senders.contains(from) && $0.receivers.contains(to) }
     let quality = (rule?.lane ?? lane).quality
@@ -162,6 +171,7 @@ struct Network: Sendable {
   private mutating func fateInTrouble(
     of message: Dice, _ from: Int, _ to: Int, bytes: Int, at now: Micros
   ) -> Fate {
+    if isFavoured(from, to) { return Fate(arrival: now + Micros(self.lane.latency.median)) }
     if isCut(from: from, to: to) { return Fate() }
     if let clog = clogs.firstIndex(where: { $0.holds(from, to) }) { return Fate(clog: clog) }
     let lane = rules.last { $0.senders.contains(from) && $0.receivers.contains(to) }?.lane ?? lane

@@ -86,9 +86,9 @@ public enum Milestone: String, CaseIterable, Sendable {
   case unknownFate = "unknown-fate"
   /// A read wasn't answered.
   case unanswered
-  /// No request was pending in the end.
+  /// The cluster has met all demands of the final phase.
   case settled
-  /// No progress could be demanded in the end.
+  /// No quorum existed in the final phase, so that no progress could be demanded.
   case excused
 }
 

@@ -20,13 +20,15 @@ extension Run {
   package func headline(for violations: [Violation], in scenario: Scenario) -> String? {
     violations.safetyFirst.first.map {
       RecordedJudgement.headline(
-        cluster.text(of: $0), isSafety: $0.kind.isSafety,
+        cluster.text(of: $0), guarantee: $0.kind.guarantee,
         exceedsFaultBound: !scenario.isWithinFaultBound)
     }
   }
 }
 
 extension [Violation] {
+  package func keep(_ guarantee: Guarantee) -> Bool { !contains { $0.kind.guarantee == guarantee } }
+
   package var safetyFirst: Self { filter(\.kind.isSafety) + filter { !$0.kind.isSafety } }
 }
 
@@ -36,7 +38,7 @@ extension Cluster {
       verdict.record(
         event: .violationFound(
           found.sequence == 0 ? nil : found.sequence, instant: found.time,
-          isSafety: found.kind.isSafety), by: NodeID(found.node))
+          of: found.kind.guarantee), by: NodeID(found.node))
       verdict.record(text: text(of: found))
     }
     verdict.record(event: .runJudged(violations: UInt64(violations.count)))
@@ -46,7 +48,7 @@ extension Cluster {
   package func text(of violation: Violation) -> String {
     let block = violation.sequence == 0 ? "" : " in block #\(violation.sequence)"
     let node = violation.node < 0 ? "" : "\(label(of: violation.node)), "
-    let kind = violation.kind.isSafety ? violation.kind.rawValue : "stall"
+    let kind = violation.kind == .liveness ? "stall" : violation.kind.rawValue
     return "\(kind)\(block) at \(node)\(Human.time(violation.time)): \(violation.detail)"
   }
 

@@ -44,7 +44,7 @@ extension Run {
 
   /// A member with long time-outs may need a minute to catch up. On fast links, the others would
   /// decide so many blocks meanwhile that the run took hours. Clients therefore pause for longer
-  /// with each further block. They don't stop, because the member must catch up under load.
+  /// with each further block.
   mutating func askOrSlowDown(_ client: Int) {
     let excess = decidedFinally.distance(after: target.advanced(by: Self.fullSpeedLead))
     guard excess > 0, !isDone else { return askNext(client) }
@@ -55,6 +55,14 @@ extension Run {
     while isAsking, let first = slowed.first, first.until <= cluster.now {
       askNext(slowed.removeFirst().client)
     }
+  }
+
+  /// Lets the clients continue at full speed for a while.
+  mutating func sustainLoad(for span: Micros) {
+    askIdleClients()
+    isAsking = true
+    pass(until: cluster.now + span)
+    isAsking = false
   }
 
   /// Has each client that neither waits nor pauses send its next request.

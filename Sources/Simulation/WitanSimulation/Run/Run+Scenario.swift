@@ -4,15 +4,15 @@ import Witan
 extension Run {
   /// The outcome of a scenario.
   package struct Outcome: Sendable {
-    /// Whether all blocks were decided within the limit, all pending requests executed afterwards,
-    /// and no bound on progress exceeded.
-    package let isLive: Bool
     /// The time at which the last block was decided; nil if the limit came first.
     package let decidedAt: Micros?
     /// The reason why no more progress can be demanded in the end.
     package let noProgressReason: NoProgressReason?
-    /// An explanation of what the cluster waits for in the end; nil if it waits for nothing.
+    /// An explanation of what the cluster waits for in the end; nil if the run is complete.
     package let diagnosis: Diagnosis?
+
+    /// Whether all blocks were decided within the limit. Faults may prevent that in a live cluster.
+    package var isComplete: Bool { decidedAt != nil }
   }
 
   /// Creates a run for a scenario. With `keepsHistory`, ``StateChecker`` keeps all agreed blocks.
@@ -55,31 +55,33 @@ extension Run {
   package mutating func stopAsking() { isAsking = false }
 
   /// Runs a scenario to its end: until all blocks are decided or the time is up, then without new
-  /// requests until the last fault is over, and then until all pending requests are executed.
+  /// requests until the last fault is over, and then for up to a turn until the last calls have
+  /// ended.
   ///
   /// Faults that end after the limit, or never, stay in place.
   package mutating func complete(
     _ scenario: Scenario, onDecision: (DecidedBlock) -> Void = { _ in },
     onObservations: ([Observation]) -> Void = { _ in }, unless isCancelled: () -> Bool = { false }
   ) -> Outcome {
-    watchProgress(in: scenario)
     run(
       until: scenario.limit, onDecision: onDecision, onObservations: onObservations,
       unless: isCancelled)
-    guard isDone else {
-      oracle.inspect(at: cluster)
-      return Outcome(
-        isLive: false, decidedAt: nil, noProgressReason: noProgressReason, diagnosis: diagnosis)
-    }
-    let decidedAt = cluster.now
+    let decidedAt = isDone ? cluster.now : nil
     stopAsking()
-    let end = min(scenario.lastChange, scenario.limit)
-    pass(until: max(end, cluster.now), onDecision: onDecision, onObservations: onObservations)
-    let settlement = settle(.frozen, onDecision: onDecision, onObservations: onObservations)
-    let isExcused = settlement.noProgressReason != nil
+    if decidedAt != nil {
+      let calm = max(cluster.now, min(scenario.lastChange, scenario.limit))
+      let end = calm + Micros(cluster.parameters.turn)
+      pass(until: calm, onDecision: onDecision, onObservations: onObservations)
+      while !isAtRest, !hasFound, cluster.now < end {
+        pass(
+          until: cluster.now + cluster.messageDelay, onDecision: onDecision,
+          onObservations: onObservations)
+      }
+    }
+    oracle.inspect(at: cluster)
     return Outcome(
-      isLive: (settlement.isSettled || isExcused) && !oracle.hasStalled, decidedAt: decidedAt,
-      noProgressReason: settlement.noProgressReason, diagnosis: settlement.diagnosis)
+      decidedAt: decidedAt, noProgressReason: noProgressReason,
+      diagnosis: decidedAt == nil ? diagnosis : nil)
   }
 
   /// Runs a scenario up to a time, as ``complete(_:onDecision:onObservations:unless:)`` would.

@@ -132,6 +132,11 @@ package struct Run: Sendable {
     SequenceNumber(executedByAwaited.distance(after: cluster.genesis.firstHeight))
   }
 
+  /// Whether no client waits, and no running correct member is behind.
+  var isAtRest: Bool {
+    executedByAwaited >= decidedFinally && cluster.clients.allSatisfy { $0.engine.unfinished == 0 }
+  }
+
   private var executedByAwaited: SequenceNumber {
     executed.indices.lazy.filter(isAwaited).map { executed[$0] }.min() ?? 0
   }

@@ -1,11 +1,10 @@
 import Witan
 
-/// The result of a scenario that was run under all checkers, brought to rest, and judged.
+/// The result of a scenario that was run under all checkers, and judged.
 ///
 /// ```
-/// run until all is decided or the time is up ─▶ wait for planned faults to end ─▶ settle
-///      ─▶ continue the load and settle ─▶ heal lasting faults and settle
-///      ─▶ demand one more answer for each client
+/// run until all is decided or the time is up ─▶ wait for planned faults to end
+///      ─▶ repair a quorum, and demand progress ─▶ audit the disks
 /// ```
 public struct Trial: Sendable {
   public let scenario: Scenario
@@ -13,17 +12,19 @@ public struct Trial: Sendable {
   public let violations: [Violation]
   package let reached: Milestones
 
-  /// The number of blocks that every correct member had executed when the clients stopped.
+  /// The number of blocks that every correct member had executed before the final phase.
   public let decided: SequenceNumber
   /// The number of simulated events.
   public let events: UInt64
   /// The virtual time that passed.
   public let span: Micros
+  /// The longest time that a client waited for a request, under faults or after them.
+  public let longestWait: Micros
 
   /// The additional checkers after the run.
   public let checkers: [any Checker]
 
-  /// The blocks that were decided until the clients stopped, in order.
+  /// The blocks that were decided before the final phase, in order.
   public let blocks: [DecidedBlock]
   /// The run as it ended.
   package let run: Run
@@ -40,7 +41,7 @@ public struct Trial: Sendable {
   /// Runs a scenario. With a kind to seek, the run ends at the
   /// first such violation.
   package init(
-    of scenario: Scenario, demandsService: Bool = true,
+    of scenario: Scenario,
     seeking kind: Violation.Kind? = nil, endsIfUnsafe: Bool = false, isRecorded: Bool = false,
     checkers: (CheckerContext) -> [any Checker] = { _ in [] }
   ) throws {
@@ -55,22 +56,15 @@ public struct Trial: Sendable {
     if endsIfUnsafe { run.nextLook = 0 }
 
     run.milestones = MilestoneWatch(of: run.cluster)
-    run.watchProgress(in: scenario)
     var blocks: [DecidedBlock] = []
-    run.run(until: scenario.limit, onDecision: { blocks.append($0) })
+    _ = run.complete(scenario, onDecision: { blocks.append($0) })
     self.blocks = blocks
     decided = run.decided
     if run.cluster.faulty.contains(where: { !run.cluster.misbehaviour(of: $0).isEmpty }) {
       run.milestones?.record(.byzantineAct)
     }
-    run.stopAsking()
-    run.pass(until: max(run.cluster.now, min(scenario.lastChange, scenario.limit)))
-    // Replicas that have broken safety by themselves may never come to rest, and that takes long.
-    let isDecided = kind == nil && !run.isSafe && scenario.isWithinFaultBound
-    if !run.hasFound, !isDecided {
-      let frozen = run.settle(.frozen)
-      run.conclude(scenario, after: frozen.noProgressReason, demandsService: demandsService)
-    }
+    run.conclude(sustain: scenario.sustain)
+    longestWait = run.waits.longestWait(until: run.cluster.now)
     var reached = run.milestones?.reached ?? Milestones()
     reached.formUnion(try run.workload.milestones(in: run))
 

@@ -105,22 +105,23 @@ struct SimulateTests {
 
   @Test func `the report distinguishes a standstill from a short limit`() throws {
     let session = Session(line: "simulate --crash 0,1@1s --limit 20s")
-    #expect(session.code == .liveness)
+    #expect(session.code == .success)
     let text = session.output.replacing("\n    ", with: " ")
-    #expect(text.contains("live          no: blocks are missing at the limit of 20s"))
+    #expect(text.contains("live          yes on a repaired network, but blocks were missing"))
     #expect(text.contains("\n  - "))
     let result = try RunResult(of: "--crash 0,1@1s --limit 20s")
-    #expect(result.safe && !result.live)
+    #expect(result.safe && result.live)
     #expect(!result.reasons.isEmpty)
     #expect(!text.contains("still being decided"))
     let short = Session(line: "simulate --blocks 1000 --limit 2s")
-    #expect(short.code == .liveness)
+    #expect(short.code == .success)
     #expect(short.output.contains("Blocks were still being decided; give a longer --limit"))
   }
 
   @Test func `too many silent replicas prevent progress`() {
     let session = Session(line: "simulate --faulty 2 --limit 10s")
-    #expect(session.code == .liveness)
+    #expect(session.code == .success)
+    #expect(session.output.contains("live          not demanded: "))
     #expect(session.output.contains("Progress isn't guaranteed (faulty replicas: 2, tolerated: 1)"))
   }
 
@@ -128,7 +129,7 @@ struct SimulateTests {
     let scenario = try Scenario(parsing: "clients 2\nblocks 2\ncheckpoint 1\nwindow 2")
     var run = try Run(scenario)
     let outcome = run.complete(scenario)
-    #expect(outcome.isLive)
+    #expect(outcome.isComplete)
     // The ledger refuses all operations of the store.
     let ledgers = try Cluster(Scenario(parsing: "application ledger").configuration)
     for machine in 0..<4 {
@@ -141,7 +142,7 @@ struct SimulateTests {
       scenario: scenario, traces: false, output: output, laboratory: .witan
     ).complete(&run)
     #expect(code == .liveness)
-    #expect(sink.text.contains("\nlive          no: requests remained unanswered "))
+    #expect(sink.text.contains("\nlive          no: "))
   }
 
   @Test(.enabled(if: FileManager.default.fileExists(atPath: "/dev/full")))

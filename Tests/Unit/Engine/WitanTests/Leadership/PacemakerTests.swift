@@ -16,7 +16,7 @@ struct PacemakerTests {
       for (index, span) in spans.enumerated() {
         pacemaker.addAnswer(of: (index + 1).replicaID, sentAt: now, at: now + .milliseconds(span))
       }
-      pacemaker.endRound(isStuck: false, of: 0, among: members)
+      pacemaker.measure(at: 0, among: members)
     }
   }
 
@@ -66,7 +66,7 @@ struct PacemakerTests {
     for member: ReplicaID in [1, 2, 3, 4, 1, 2, 3, 4] {
       pacemaker.addAnswer(of: member, sentAt: now, at: now + .seconds(9))
     }
-    pacemaker.endRound(isStuck: false, of: 0, among: members)
+    pacemaker.measure(at: 0, among: members)
     #expect(pacemaker.viewTimeout == .milliseconds(520))
   }
 
@@ -121,7 +121,7 @@ struct PacemakerTests {
     measure([40, 40, 40, 40])
     var spans: [UInt64] = []
     for _ in 0..<9 {
-      pacemaker.endRound(isStuck: true, of: 0, among: members)
+      pacemaker.endRound(isStuck: true)
       spans.append(pacemaker.repetition.rawValue / 1_000)
     }
     #expect(spans == [80, 80, 80, 160, 160, 160, 160, 260, 260])

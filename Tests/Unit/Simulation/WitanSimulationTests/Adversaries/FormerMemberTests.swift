@@ -24,7 +24,7 @@ struct FormerMemberTests {
     #expect(run.cluster.faulty.isEmpty)
     #expect(run.cluster.misbehaviour(of: 0).isEmpty)
     let outcome = run.complete(scenario)
-    #expect(outcome.isLive && run.violations == [])
+    #expect(outcome.isComplete && run.violations == [])
     #expect((2...6).allSatisfy { run.cluster.replica(at: $0).epoch == 2 })
     #expect(run.cluster.faulty == [0, 1])
     #expect(run.oracle.context.faulty == [0, 1])

@@ -36,7 +36,7 @@ struct JudgedClaimTests {
     var scenario = scenario(judge)
     scenario.blocks = 8
     var run = try Run(scenario)
-    #expect(run.complete(scenario).isLive)
+    #expect(run.complete(scenario).isComplete)
     #expect(run.violations.map(\.description) == [])
     #expect(try proved(run) > 0)
     #expect(try #require(run.bestLedger).supply().rewarded > 0)
@@ -68,7 +68,7 @@ struct JudgedClaimTests {
             reasons.insert(reason.description)
           }
         })
-      #expect(outcome.isLive)
+      #expect(outcome.isComplete)
       #expect(run.violations.map(\.description) == [])
       for proof in run.falseVotes { #expect(proof.culprit == 0) }
       guard !run.falseVotes.isEmpty else { continue }

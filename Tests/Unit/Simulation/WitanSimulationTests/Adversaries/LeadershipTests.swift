@@ -74,7 +74,7 @@ struct LeadershipTests {
       parsing:
         "checkpoint 1\nwindow 2\nepoch 1\nblocks 12\nvalidation-time fixed:1500ms\nlimit 120s")
     var run = try Run(scenario)
-    #expect(run.complete(scenario).isLive)
+    #expect(run.complete(scenario).isComplete)
   }
 
   @Test(arguments: [400, 450, 500, 900, 1_100, 2_500])
@@ -82,7 +82,7 @@ struct LeadershipTests {
     let scenario = try Scenario(
       parsing: "view-timeout 200ms\nblocks 2\nvalidation-time fixed:\(milliseconds)ms\nlimit 200s")
     var run = try Run(scenario)
-    #expect(run.complete(scenario).isLive)
+    #expect(run.complete(scenario).isComplete)
   }
 
   @Test(.sweep) func `light members that withhold answers cost a client little`() throws {

@@ -43,47 +43,36 @@ struct ProgressTests {
 
   @Test func `a request that every leader censors violates liveness`() throws {
     let detail = try stall("clients 2\nadversary defect on 0-3", defect: .censor)
-    #expect(detail.starts(with: /the request of client [01] has waited/), "\(detail)")
-  }
-
-  @Test(.sweep) func `a request that one faulty leader censors waits for one turn`() throws {
-    let scenario = try scenario("clients 2\nsustain 4s\nadversary censor on 0")
-    #expect(try Trial(of: scenario).verdict == nil)
+    #expect(detail.starts(with: /client [01] isn't served/), "\(detail)")
   }
 
   @Test func `a checkpoint must become stable, although nothing waits for it`() throws {
     let text = "checkpoint 4\nblocks 5\nadversary defect on 0-3"
     let detail = try stall(text, defect: .omit([.checkpoint]))
-    #expect(detail.hasPrefix("the checkpoint at 4 has waited"), "\(detail)")
+    #expect(detail.contains("has no certificate"), "\(detail)")
   }
 
   @Test(.sweep) func `a member that stays behind violates liveness`() throws {
     let detail = try stall("adversary defect on 3", defect: .ignore(.all))
-    #expect(detail.hasPrefix("block ") && detail.contains(" at r3 has waited"), "\(detail)")
+    #expect(detail.hasPrefix("r3 doesn't reach block"), "\(detail)")
   }
 
   @Test func `a member that lost its journal must vote again`() throws {
-    let text = "checkpoint 2\nwindow 4\nsustain 40s\n300ms flip 3\n301ms..400ms crash 3"
+    let text = "checkpoint 2\nwindow 4\n300ms flip 3\n301ms..400ms crash 3"
     let detail = try stall(text + "\nadversary defect on 3", defect: .ignore([.status]))
-    #expect(detail.hasPrefix("r3 hasn't voted since"), "\(detail)")
+    #expect(detail.hasPrefix("r3 doesn't vote again"), "\(detail)")
   }
 
-  @Test func `a turn that doesn't end violates liveness`() throws {
-    let recording = try #require(RecordedRun.usual)
-    let cluster = try Cluster(Cluster.Configuration(replicas: 4, seed: 1))
-    func verdict(afterWorking span: Micros) throws -> String? {
-      var checker = ProgressChecker(for: cluster, from: 0)
-      var decided: Observation.Event?
-      for observation in recording.observations where decided == nil {
-        if case .report(.decided) = observation.event { decided = observation.event }
-      }
-      checker.observe(Observation(time: 0, node: 1, event: .report(.accepted(1, .zero, 0))))
-      checker.observe(Observation(time: span, node: 1, event: try #require(decided)))
-      return checker.inspect(cluster, CheckerContext(of: cluster))
-    }
-    let turn = cluster.replica(at: 1).turn
-    #expect(try verdict(afterWorking: turn) == nil)
-    #expect(try verdict(afterWorking: turn * 2)?.hasPrefix("r1 has worked in view 0") == true)
+  @Test func `replicas that hold back each commit violate liveness`() throws {
+    let text = "adversary delay commit by 75% on 0-3"
+    let tactic = try #require(try scenario(text).adversaries.first?.tactic)
+    let detail = try stall("adversary defect on 0-3", defect: tactic)
+    #expect(detail.hasPrefix("writes take"), "\(detail)")
+  }
+
+  @Test func `time-outs return to normal within seconds of a slow period`() throws {
+    let text = "blocks 5\n0us..30s link 0-3 -> 0-3 latency fixed:2s"
+    #expect(try Trial(of: Scenario(parsing: text)).violations == [])
   }
 
   @Test func `a single run is judged under load, too`() throws {
@@ -91,7 +80,7 @@ struct ProgressTests {
     let scenario = try scenario(text, defect: .omit([.checkpoint]))
     var run = try Run(scenario)
     let outcome = run.complete(scenario)
-    #expect(outcome.isLive && !Run.Judgement(of: run, scenario, outcome).isLive)
+    #expect(outcome.isComplete && !Run.Judgement(of: run, scenario, outcome).isLive)
   }
 
   @Test func `service continues after all clocks were a year ahead`() throws {
@@ -100,7 +89,7 @@ struct ProgressTests {
     var run = try Run(scenario)
     run.pass(until: .milliseconds(200))
     #expect(run.cluster.machines[0].clock.offset > 0)
-    #expect(run.complete(scenario).isLive && run.cluster.machines[0].clock.offset == 0)
+    #expect(run.complete(scenario).isComplete && run.cluster.machines[0].clock.offset == 0)
   }
 
   @Test func `machines without a journal start from a trusted checkpoint`() throws {

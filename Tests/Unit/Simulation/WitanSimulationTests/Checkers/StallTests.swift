@@ -13,18 +13,6 @@ struct StallTests {
     return try Run(configuration, blocks: .max, load: load)
   }
 
-  @Test func `an unexplained stall is a violation with a diagnosis`() throws {
-    var run = try run(4, seed: 3)
-    run.run(until: .seconds(1))
-    let settlement = run.settle(.frozen, within: 1)
-    #expect(!settlement.isSettled)
-    #expect(settlement.noProgressReason == nil)
-    let stall = try #require(run.violations.first)
-    #expect(stall.kind == .liveness)
-    #expect(stall.detail.contains("wait"), "\(stall.detail)")
-    #expect(run.isSafe, "being slow isn't being wrong")
-  }
-
   @Test func `the diagnosis names replicas that are behind, and what they lack`() throws {
     var run = try run(4, seed: 4)
     run.cluster.partition([[0, 1, 2], [3]])
@@ -33,7 +21,8 @@ struct StallTests {
     #expect(words.contains("R3 is cut off from r0, r1 and r2."), "\(words)")
     #expect(words.contains("R3 has executed 0 of \(run.cluster.replicas[0].executed)"), "\(words)")
     #expect(words.contains("lacks block 1"), "\(words)")
-    #expect(run.settle(.healed).isSettled)
+    run.conclude()
+    #expect(run.violations == [])
   }
 
   @Test func `a link that loses all messages counts as cut`() throws {
@@ -80,20 +69,5 @@ struct StallTests {
       search = QuorumSearch(threshold: most + 1)
       #expect(search.quorum(of: circles) == nil)
     }
-  }
-
-  @Test func `the progress bound follows from the configuration`() throws {
-    var configuration = Cluster.Configuration(replicas: 4, seed: 1)
-    let plain = ProgressBound(for: try Cluster(configuration))
-    #expect(plain.repetitions == 1)
-    configuration.conditions.quality.loss = 0.2
-    let lossy = ProgressBound(for: try Cluster(configuration))
-    #expect(lossy.repetitions == 9)
-    #expect(lossy.total > plain.total)
-    configuration.conditions.quality.loss = 0
-    configuration.parameters.maximumViewTimeout = .seconds(10)
-    let brisk = ProgressBound(for: try Cluster(configuration))
-    #expect(brisk.total < plain.total)
-    #expect(brisk.parts.allSatisfy { $0.span > 0 })
   }
 }

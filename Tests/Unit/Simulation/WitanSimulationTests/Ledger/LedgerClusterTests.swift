@@ -22,7 +22,7 @@ struct LedgerClusterTests {
     var run = try Run(scenario, keepsHistory: true)
     let outcome = run.complete(scenario)
     #expect(run.isSafe, "\(run.violations)")
-    #expect(outcome.isLive)
+    #expect(outcome.isComplete)
     return run
   }
 

@@ -27,8 +27,8 @@ struct MachineTests {
       #expect(run.isDone, "after \(count) actions: \(run.diagnosis)")
       #expect(!run.cluster.liveness[Int(machine)], "it did less than \(count) actions")
       try run.cluster.restart(victim)
-      let settlement = run.settle(.healed)
-      #expect(settlement.isSettled && run.violations.isEmpty, "after \(count): \(run.violations)")
+      let excuse = run.conclude()
+      #expect(excuse == nil && run.violations.isEmpty, "after \(count): \(run.violations)")
     }
   }
 

@@ -40,7 +40,7 @@ struct ValidationTimeTests {
           }
         }
       })
-    #expect(outcome.isLive)
+    #expect(outcome.isComplete)
     #expect(run.violations == [])
     #expect(heights != heights.sorted())
   }

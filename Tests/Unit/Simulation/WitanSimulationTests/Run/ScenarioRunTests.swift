@@ -12,7 +12,7 @@ struct ScenarioRunTests {
     let scenario = try scenario("blocks 5")
     var run = try Run(scenario)
     let outcome = run.complete(scenario)
-    #expect(outcome.isLive && run.isSafe)
+    #expect(outcome.isComplete && run.isSafe)
     let decidedAt = try #require(outcome.decidedAt)
     #expect(decidedAt < .seconds(1))
     #expect(run.cluster.now < decidedAt + .seconds(5))
@@ -36,14 +36,14 @@ struct ScenarioRunTests {
     #expect(run.cluster.now >= .seconds(6))
     #expect(run.cluster.standing(of: 1) == .running)
     #expect(run.cluster.standing(of: 2) == .halted)
-    #expect(outcome.isLive)
+    #expect(outcome.isComplete)
   }
 
   @Test func `the limit ends a stuck run with a diagnosis`() throws {
     let scenario = try scenario("limit 8s\n500ms.. crash 0,1")
     var run = try Run(scenario)
     let outcome = run.complete(scenario)
-    #expect(!outcome.isLive && outcome.decidedAt == nil && run.isSafe)
+    #expect(!outcome.isComplete && outcome.decidedAt == nil && run.isSafe)
     #expect(run.cluster.now == .seconds(8))
     #expect(outcome.noProgressReason == .noQuorum(connected: 2, needed: 3))
     #expect(outcome.diagnosis?.sentences.contains("R0 and r1 are down.") == true)
@@ -54,7 +54,7 @@ struct ScenarioRunTests {
     let scenario = try scenario("blocks 3\n2s.. crash 0,1")
     var run = try Run(scenario)
     let outcome = run.complete(scenario)
-    #expect(outcome.isLive)
+    #expect(outcome.isComplete)
     #expect(outcome.noProgressReason == .noQuorum(connected: 2, needed: 3))
   }
 
@@ -108,7 +108,7 @@ struct ScenarioRunTests {
     let scenario = try scenario("blocks 4\nadversary flooding-peer on 0")
     var run = try Run(scenario)
     let outcome = run.complete(scenario)
-    #expect(outcome.isLive && run.violations == [])
+    #expect(outcome.isComplete && run.violations == [])
     #expect(run.cluster.now < .seconds(10))
   }
 

@@ -65,12 +65,12 @@ struct StoryRun {
     case .safe: return run.violations.map(\.description)
     case .live:
       return unless(
-        outcome.isLive && outcome.noProgressReason == nil,
+        outcome.isComplete && run.isAtRest && outcome.noProgressReason == nil,
         "not live, decided \(run.decided): \(run.diagnosis)")
     case .stuck(let words): return stuck(words)
     case .recovers:
-      let settlement = run.settle(.healed)
-      return unless(settlement.isSettled, "didn't recover: \(run.diagnosis)")
+      let excuse = run.conclude()
+      return unless(excuse == nil && run.violations.isEmpty, "didn't recover: \(run.violations)")
     case .halts(let span):
       let within = record.decisions.filter { Self.contains(span, $0) }
       return unless(within.isEmpty, "decided at \(within)")
@@ -101,10 +101,9 @@ struct StoryRun {
 
   private mutating func stuck(_ words: String) -> [String] {
     guard outcome.decidedAt == nil else { return ["it isn't stuck"] }
-    let settlement = run.settle(.frozen)
     let text =
-      "\(settlement.diagnosis?.description ?? "") \(settlement.noProgressReason?.description ?? "")"
-    guard !settlement.isSettled, settlement.noProgressReason != nil else {
+      "\(outcome.diagnosis?.description ?? "") \(outcome.noProgressReason?.description ?? "")"
+    guard outcome.noProgressReason != nil else {
       return ["no noProgressReason: \(text)"]
     }
     return text.contains(words) ? [] : ["other words: \(text)"]

@@ -1,69 +1,9 @@
 import Witan
 
-/// Checks that changes take effect, and that the runbook's remedies work.
 extension Run {
-  mutating func expectRemedies() {
-    liftRestriction()
-    expectRecovery()
-    if violations.isEmpty { expectOperations() }
-  }
-
-  /// Approvals are sent only once, and may have been lost.
-  private mutating func liftRestriction() {
-    for _ in 0..<3 where cluster.governance.isRestricted && violations.isEmpty {
-      cluster.approve(.restrict(false), by: .administrators)
-      pass(until: cluster.now + .seconds(2))
-      _ = settle(.healed)
-    }
-  }
-
-  /// Demands that changes take effect, members rejoin and followers catch up, without requests,
-  /// once all programs are up to date.
-  private mutating func expectOperations() {
-    if cluster.administration.isActive { _ = settle(.healed) }
-    let goal = Connections(in: cluster).core.map { cluster.replica(at: $0).executed }.min() ?? 0
-    guard unfinishedOperation(followingUpTo: goal) != nil else { return }
-    let bound = ProgressBound(for: cluster)
-    let limit = cluster.now + bound.total * 4
-    var pause = Micros.milliseconds(100)
-    while violations.isEmpty, let operation = unfinishedOperation(followingUpTo: goal) {
-      guard cluster.now < limit else {
-        return oracle.recordStall("\(operation): \(diagnosis)", at: cluster.now)
-      }
-      pass(until: cluster.now + pause)
-      pause = pause * 9 / 8
-    }
-  }
-
-  private func unfinishedOperation(followingUpTo goal: SequenceNumber) -> String? {
-    guard noProgressReason == nil else { return nil }
-    let core = Connections(in: cluster).core
-    let governance = cluster.governance
-    if governance.plannedEnd > 0 { return "block \(governance.plannedEnd) doesn't end the epoch" }
-    if let late = cluster.followers(fedBy: core).first(where: {
-      cluster.replica(at: $0).executed < goal
-    }) {
-      return "the follower \(cluster.name(of: late)) doesn't reach block \(goal)"
-    }
-    let revision = governance.pending?.parameters.revision ?? 0
-    for node in core {
-      let id = cluster.name(of: node)
-      if cluster.replica(at: node).hasLostVotes {
-        if governance.parameters.certificationDelay > .zero {
-          return "\(id) doesn't rejoin an idle network"
-        }
-      } else if governance.awaited.contains(where: { $0.id == id }),
-        cluster.machines[node].program.settings.revision >= revision
-      {
-        return "\(id) doesn't report that it is ready"
-      }
-    }
-    return nil
-  }
-
   /// After operators' mistakes, demands that a successor network keeps each block that a correct
   /// machine still has, and serves all clients. It starts from copies of the disks.
-  private mutating func expectRecovery() {
+  mutating func expectRecovery() {
     let hasMistake = cluster.faultPlan.faults.contains {
       switch $0.effect {
       case .operate(.install, _): false
@@ -74,9 +14,9 @@ extension Run {
     guard hasMistake, cluster.machines.allSatisfy({ $0.trusted == nil }) else { return }
     do {
       if let fault = try recoveryFault() {
-        oracle.recordStall("a recovery \(fault)", at: cluster.now)
+        oracle.record(.liveness, "a recovery \(fault)", at: cluster.now)
       }
-    } catch { oracle.recordStall("a recovery fails: \(error)", at: cluster.now) }
+    } catch { oracle.record(.liveness, "a recovery fails: \(error)", at: cluster.now) }
   }
 
   private func recoveryFault() throws -> String? {
