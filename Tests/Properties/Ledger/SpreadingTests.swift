@@ -28,7 +28,7 @@ struct SpreadingTests {
       draw.record(scenario.description)
       let trial = try Trial(of: scenario)
       #expect(trial.violations.map(\.description) == [])
-      #expect(trial.decided >= SequenceNumber(scenario.blocks))
+      #expect(trial.run.decided >= SequenceNumber(scenario.blocks))
       // The checkers have compared the states at each height. Here all replicas have reached the last.
       #expect(trial.reached.contains(.settled))
     }

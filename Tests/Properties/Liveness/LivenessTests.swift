@@ -11,6 +11,9 @@ import WitanTesting
       // A trial demands that, unless its faults have destroyed the quorum.
       let trial = try draw.trial(of: .scenarios(in: .builtIn))
       draw.coverFaults(of: trial)
+      for milestone in [Milestone.compactProposal, .claimProved, .overBudget, .rolledBack, .alarm] {
+        draw.cover(atLeast: 0.1, milestone.rawValue, when: trial.reached.contains(milestone))
+      }
       draw.cover(atLeast: 0.8, "nothing was left to do", when: trial.reached.contains(.settled))
     }
   }
@@ -24,7 +27,7 @@ import WitanTesting
       scenario.viewTimeout = .milliseconds(draw.integer(in: 300...500))
       scenario.seed = 1 + draw.choice(upTo: 999_999)
       let censors = draw.integer(in: 1...(scenario.replicas - 1) / 3)
-      scenario.adversaries = [AdversaryRole("censor", machines: NodeSet(0..<censors))]
+      scenario.adversaries = [AdversaryRole("censoring-leader", machines: NodeSet(0..<censors))]
       // A turn lasts four time-outs. One more is for the change of leader, and one for the write.
       let bound = scenario.viewTimeout * UInt64(5 * censors + 1)
       scenario.blocks = 1_000

@@ -10,7 +10,7 @@ extension SimulatedApplication {
 
 extension Catalogue {
   /// The applications of the `witan` command.
-  public static let builtIn = Catalogue(applications: [.store, .ledger, .deposits])
+  public static let builtIn = Catalogue(applications: [.store, .ledger, .mixed, .deposits])
 }
 
 extension Scenario {

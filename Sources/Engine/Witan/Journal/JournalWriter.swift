@@ -92,12 +92,13 @@ struct JournalWriter: Sendable {
   mutating func next(archivingUntil end: Timestamp) -> HostAction? {
     guard hasWork else { return nil }
     let hasUpkeep = isRewriteDue || isArchiveDue
-    // The journal of an earlier run may end with a partial record: rewrite it before appending.
+    // The journal of an earlier run may end with a partial record, or may never have been
+    // synced. Rewrite it before appending to it, and before archiving any of it.
     let isInherited = isRewriteDue && rewrittenSize == nil
     if hasUpkeep, !isDue || !wasUpkeep || isInherited {
       isWriting = true
       wasUpkeep = true
-      guard !isArchiveDue else {
+      guard !isArchiveDue || isInherited else {
         defer {
           unarchived.removeFirst(archivable)
           archivable = 0
@@ -105,7 +106,8 @@ struct JournalWriter: Sendable {
         }
         return .archive(Array(unarchived[..<archivable]), until: end)
       }
-      isRewriteDue = false
+      // A further rewrite drops the inherited records once they are archived.
+      isRewriteDue = isArchiveDue
       isRewriting = true
       rewrittenBlocks = blockBytes
       sent = appended

@@ -391,6 +391,8 @@ extension Replica {
     {
       effects.append(.returned(other.requests))
     }
+    // `hasRoom` no longer counts this slot, so a faulty leader could leave a rival in each.
+    window[sequence].dropUndecidedBlocks()
     // The application may be slower than others. It would never catch up if it had to validate all
     // blocks.
     if let awaited = awaitedVerdicts.first(where: { $0.sequence == sequence }) {

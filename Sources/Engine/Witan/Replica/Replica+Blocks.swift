@@ -89,7 +89,7 @@ extension Replica {
   /// isn't missing.
   mutating func adopt(_ block: Block, into effects: inout Effects) -> Bool {
     let sequence = block.header.height
-    guard window[sequence].proposedDigest == block.digest,
+    guard window[sequence].proposedDigest == block.digest, !window[sequence].isDecided,
       window[sequence].block(block.digest) == nil
     else { return false }
     window[sequence].keep(block)

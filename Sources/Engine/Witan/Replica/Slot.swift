@@ -122,6 +122,10 @@ struct Slot: Sendable {
   mutating func retire() {
     forgetView()
     lock = nil
+    dropUndecidedBlocks()
+  }
+
+  mutating func dropUndecidedBlocks() {
     if blocks.contains(where: { $0.digest != decidedDigest }) {
       blocks.removeAll { $0.digest != decidedDigest }
     }

@@ -80,6 +80,8 @@ package enum Feature: String, CaseIterable, Sendable {
   case otherApplication = "other-application"
   /// Clients pay a deposit, so that validity depends on the state.
   case deposits
+  /// The store uses all features of an application together.
+  case mixed
   /// That application receives claims, and each replica checks them before it votes.
   case judgedClaims = "judged-claims"
   /// Requests to the store that wait for the proofs of a quorum.
@@ -151,7 +153,8 @@ package enum Feature: String, CaseIterable, Sendable {
   var usualShare: Double {
     switch self {
     case .smallWindow: 0.8
-    case .otherApplication: 0.12
+    case .otherApplication, .deposits: 0.06
+    case .mixed: 0.9
     case .adversary: 0.6
     case .manyClients, .shortViewTimeout, .jitter, .manyReplicas, .costs: 0.5
     case .coalition, .trigger, .strategy, .reconfiguration: 0.4
@@ -159,7 +162,7 @@ package enum Feature: String, CaseIterable, Sendable {
     case .realSignatures: 0.02
     // Every replica checks each claim.
     case .judgedClaims: 0.02
-    case .provedRequests: 0.15
+    case .provedRequests: 0.6
     // Such runs last longer.
     case .shortMemory: 0.1
     // Most scenarios have a node's settings.
@@ -170,7 +173,8 @@ package enum Feature: String, CaseIterable, Sendable {
     // Each takes some windows of blocks.
     case .governance: 0.2
     case .episodes: 0.45
-    case .smallBudget, .followers: 0.15
+    case .smallBudget: 0.4
+    case .followers: 0.15
     // Few clusters are small and fast enough for it.
     case .longAbsence, .largeValues: 0.08
     // Hundreds of requests need more blocks than the rest of a run.
@@ -235,6 +239,7 @@ extension Scenario {
     case .trigger: return adversaries.contains { $0.trigger != .always }
     case .victims: return adversaries.contains { $0.victims != nil }
     case .otherApplication: return application.isBuiltIn && !application.isStore
+    case .mixed: return application == .mixed
     case .deposits: return application == .deposits
     case .judgedClaims: return judge != .none && !application.isStore
     case .provedRequests: return judge != .none && application.isStore

@@ -47,6 +47,7 @@ public enum Profile: String, CaseIterable, Sendable {
   /// The probability that a scenario has a feature.
   func share(of feature: Feature) -> Double {
     switch self {
+    case _ where feature == .mixed && !exceedsFaultBound: feature.usualShare
     case .default: feature.usualShare
     case .byzantine:
       switch feature {

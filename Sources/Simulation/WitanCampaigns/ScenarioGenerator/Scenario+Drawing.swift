@@ -68,6 +68,7 @@ extension Scenario {
     draft.drawThresholds(&draw)
     draft.drawFloods(&draw)
     draft.drawFollowers(&draw)
+    draft.drawLength(&draw)
     self = draft.scenario
   }
 }
@@ -200,7 +201,8 @@ struct ScenarioDraft {
       scenario.blocks = max(scenario.blocks, min(64, 2 * scenario.horizon))
     }
     scenario.sessions = draw.integer(in: 1...3)
-    guard profile.adversaries.contains(Adversaries.replayer), scenario.application == .store,
+    guard profile.adversaries.contains(Adversaries.replayer),
+      [.store, .mixed].contains(scenario.application),
       scenario.twins.isEmpty
     else { return }
     for index in scenario.adversaries.indices where draw.chance(0.5) {
@@ -381,7 +383,8 @@ struct ScenarioDraft {
     }
   }
 
-  /// Whether members turn Byzantine after they leave. Rules may have replaced their named adversary.
+  /// Whether members turn Byzantine after they leave. Rules may have replaced their named
+  /// adversary.
   var hasFormerMembers: Bool { scenario.adversaries.contains(where: \.isOfFormerMembers) }
 
   /// Former members matter if a quorum can leave and newcomers weigh as much.

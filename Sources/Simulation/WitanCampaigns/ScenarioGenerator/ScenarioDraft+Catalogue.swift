@@ -15,6 +15,8 @@ extension ScenarioDraft {
     else {
       if draw.chance(profile.share(of: .deposits)), catalogue.applications.contains(.deposits) {
         scenario.application = .deposits
+      } else if draw.chance(profile.share(of: .mixed)), catalogue.applications.contains(.mixed) {
+        scenario.application = .mixed
       }
       return
     }
@@ -37,12 +39,13 @@ extension ScenarioDraft {
     attackClaims(&draw)
   }
 
-  /// Has half of the adversaries attack claims.
+  /// Has some of the adversaries attack claims.
   mutating func attackClaims(_ draw: inout Draw) {
     if draw.chance(0.5) { scenario.undecided = draw.pick([0.05, 0.25]) ?? 0 }
     let roles = ["invalid-blocks", "wrong-verdicts"].filter(profile.adversaries.contains)
     guard !roles.isEmpty, scenario.twins.isEmpty else { return }
-    for index in scenario.adversaries.indices where draw.chance(0.5) {
+    for index in scenario.adversaries.indices
+    where draw.chance(scenario.application.isStore ? 0.2 : 0.5) {
       // There may be more former members than members.
       guard scenario.adversaries[index].adversary != Adversaries.formerMember,
         scenario.adversaries[index].tactic == nil, scenario.adversaries[index].custom == nil

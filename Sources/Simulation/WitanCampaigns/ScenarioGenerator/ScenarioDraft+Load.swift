@@ -16,6 +16,15 @@ extension ScenarioDraft {
     scenario.sustain = .milliseconds(turn.rawValue / 1_000 * draw.integer(in: 4...16))
   }
 
+  /// Most faults show within a few thousand events, so many short scenarios find more than a few
+  /// long ones. Some features need a long one. The events of a block grow with the square of the
+  /// replicas.
+  mutating func drawLength(_ draw: inout Draw) {
+    guard !isCustom, !profile.exceedsFaultBound else { return }
+    let isLong = draw.chance(0.05) || scenario.needsLength
+    scenario.eventLimit = UInt64(scenario.replicas * scenario.machines) * (isLong ? 2_000 : 200)
+  }
+
   /// Limits on blocks, and what the adversaries that attack them need.
   mutating func drawBlocks(_ draw: inout Draw) {
     let isStore = !isCustom && scenario.application.isStore

@@ -47,12 +47,14 @@ extension ScenarioDraft {
     }
     for _ in 0..<draw.integer(in: 1...3) {
       let change: Fault.Effect =
-        switch draw.integer(in: 0...5) {
+        switch draw.integer(in: 0...6) {
         case 0: .set("window", scenario.checkpoint * draw.integer(in: 2...5))
         case 1: .set("checkpoint-interval", draw.integer(in: 1...8))
         case 2: .set("block-request-limit", draw.integer(in: 1...8))
         case 3: .set("batch-delay", draw.integer(in: 0...20_000))
         case 4: .set("claim-budget", 5_000_000)
+        case 5 where scenario.application == .mixed:
+          .set("storage-quota", 1_024 * draw.integer(in: 4...12))
         default: .set("view-timeout", 200_000 * draw.integer(in: 1...5))
         }
       let time = moment(&draw)
@@ -80,10 +82,12 @@ extension ScenarioDraft {
   /// A budget that is just enough for a request with small values.
   mutating func drawBudget(_ draw: inout Draw) {
     guard draw.chance(profile.share(of: .smallBudget)), scenario.application.isStore else { return }
-    let budget = 5 * UInt64(scenario.operations) * draw.integer(in: 1...3)
+    let budget = 4 * UInt64(scenario.operations) * draw.integer(in: 1...3)
     scenario.budget = budget
     guard allowsOperations, scenario.epoch == 0, draw.chance(0.25) else { return }
-    add(.set("block-budget", 4 * budget), from: moment(&draw), until: nil)
+    add(
+      .set(draw.chance(0.5) ? "block-budget" : "request-budget", 4 * budget), from: moment(&draw),
+      until: nil)
     scenario.faults.sort { $0.begins < $1.begins }
   }
 

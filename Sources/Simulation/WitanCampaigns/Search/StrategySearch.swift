@@ -27,14 +27,19 @@ package struct StrategySearch: Sendable {
   package struct Result: Sendable {
     package let scenario: Scenario
     package let verdict: Violation?
-    package let longestWait: Micros
+    package var longestWait: Micros = 0
     /// Requests per second.
-    package let throughput: Double
-    package let abandonedCommits: Int
-    let situations: [UInt64]
+    package var throughput = 0.0
+    package var abandonedCommits = 0
+    package var situations: [UInt64] = []
     /// The kinds of message that correct replicas sent.
-    let sent: MessageKinds
-    let events: UInt64
+    package var sent: MessageKinds = []
+    package var events: UInt64 = 0
+
+    package init(_ scenario: Scenario, verdict: Violation?) {
+      self.scenario = scenario
+      self.verdict = verdict
+    }
 
     /// Runs a scenario.
     package init(of scenario: Scenario) throws {
@@ -193,37 +198,20 @@ package struct StrategySearch: Sendable {
   }
 
   /// The simplest scenario that has the violation of a result, or else does nearly as much harm.
-  package func shrunk(_ result: Result, budget: Int) throws -> Result {
-    guard let kind = result.verdict?.kind else {
-      let (arena, least) = (arena, result.harm(arena.goal) * 0.99)
-      return try Self.shrunk(result, budget: budget) { candidate in
-        try arena.admits(candidate, insteadOf: result.scenario)
-          && Result(of: candidate).harm(arena.goal) >= least
-      }
-    }
-    // A stall is certain only after a quarter of an hour, but usually plain after a minute.
-    let stalled = kind == .liveness ? try Self.shrunk(result, budget: budget, Self.stalls) : result
-    let start = stalled.verdict?.kind == kind ? stalled : result
-    var shrinker = ScenarioShrinker(start.scenario, kind: kind, budget: budget)
-    shrinker.shrink()
-    return shrinker.best == start.scenario ? start : try Result(of: shrinker.best)
-  }
-
-  private static func shrunk(
-    _ result: Result, budget: Int, _ isAsBad: @escaping (Scenario) throws -> Bool
+  package func shrunk(
+    _ result: Result, budget: Int, by run: @escaping (Scenario) throws -> Result = Result.init(of:)
   ) throws -> Result {
-    var shrinker = ScenarioShrinker(result.scenario, kind: .liveness, budget: budget) {
-      (try? isAsBad($0)) ?? false
+    let kind = result.verdict?.kind
+    let least = result.harm(arena.goal) * 0.99
+    var shrinker = ScenarioShrinker(result.scenario, kind: kind ?? .liveness, budget: budget) {
+      [arena] (candidate) -> Bool in
+      guard kind != nil || arena.admits(candidate, insteadOf: result.scenario),
+        let found = try? run(candidate)
+      else { return false }
+      return kind == nil ? found.harm(arena.goal) >= least : found.verdict?.kind == kind
     }
     shrinker.shrink()
-    return shrinker.best == result.scenario ? result : try Result(of: shrinker.best)
-  }
-
-  /// Whether nothing is decided in the second half of the time limit.
-  private static func stalls(_ scenario: Scenario) throws -> Bool {
-    var run = try Run(scenario, isChecked: false, keepsLog: false)
-    run.run(until: scenario.limit)
-    return !run.isDone && run.lastDecision ?? 0 < scenario.limit / 2
+    return shrinker.best == result.scenario ? result : try run(shrinker.best)
   }
 }
 

@@ -9,6 +9,7 @@ import WitanText
 struct SearchRun {
   private let options: CampaignCommand.Options
   private let output: Output
+  private let pool: TrialPool
   private var arena: Arena
 
   init(
@@ -17,6 +18,7 @@ struct SearchRun {
   ) throws {
     self.options = options
     self.output = output
+    pool = TrialPool(executable: output.executable, limit: options.processorTime)
     guard options.cluster == nil || options.replicas == nil else {
       throw Diagnostic("--scenario determines the replicas", remedy: "remove --replicas")
     }
@@ -54,10 +56,10 @@ struct SearchRun {
     let wall = Double(Stopwatch.wall.nanoseconds - start) / 1e9
     guard let found = search.worst else { return .usage }
     if let violation = found.verdict { output.note("shrinking: \(violation)".onOneLine) }
-    let worst = try search.shrunk(found, budget: options.shrinking)
+    let worst = try search.shrunk(found, budget: options.shrinking, by: pool.measure)
     var peaceful = worst.scenario
     peaceful.adversaries = []
-    let control = try StrategySearch.Result(of: peaceful)
+    let control = try pool.measure(peaceful)
     let harm = harm(of: worst, control: control)
     var scenario = worst.scenario
     scenario.story = [worst.verdict.map { "\($0)".onOneLine } ?? harm]
@@ -98,8 +100,8 @@ struct SearchRun {
       var candidates = (0..<size).map { _ in search.candidate() }[...]
       try workers.run {
         candidates.popFirst()
-      } by: { scenario in
-        Result { try StrategySearch.Result(of: scenario) }
+      } by: { [pool] scenario in
+        Result { try pool.measure(scenario) }
       } deliver: { _, result in
         search.add(try result.get())
         return search.worst?.verdict == nil && hasTime()

@@ -23,11 +23,19 @@ final class TrialPool: Sendable {
     try run(scenario, seeking: kind, seconds: seconds)
   }
 
-  private func run(_ scenario: Scenario, seeking kind: Violation.Kind?, seconds: UInt64) throws
+  /// Also measures the harm that a scenario does.
+  func measure(_ scenario: Scenario) throws -> StrategySearch.Result {
+    try run(scenario, seeking: nil, isMeasured: true, seconds: seconds).measurement(of: scenario)
+  }
+
+  private func run(
+    _ scenario: Scenario, seeking kind: Violation.Kind?, isMeasured: Bool = false, seconds: UInt64
+  ) throws
     -> TrialResult
   {
     let worker = try idle.withLock { $0.popLast() } ?? TrialWorker(executable: executable)
-    let (result, isAlive) = worker.run(scenario, seeking: kind, seconds: seconds)
+    let (result, isAlive) = worker.run(
+      scenario, seeking: kind, isMeasured: isMeasured, seconds: seconds)
     if isAlive { idle.withLock { $0.append(worker) } }
     return result
   }

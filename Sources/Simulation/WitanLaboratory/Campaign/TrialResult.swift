@@ -1,4 +1,5 @@
 import Witan
+import WitanCampaigns
 import WitanSimulation
 import WitanText
 
@@ -10,6 +11,8 @@ struct TrialResult: Sendable {
   var decided: UInt64 = 0
   var events: UInt64 = 0
   var longestWait: Micros = 0
+  /// The further figures that a search needs.
+  var impact: JSON = nil
 
   /// The first safety violation, or else the first violation.
   var verdict: Violation? { violations.safetyFirst.first }
@@ -22,6 +25,29 @@ extension TrialResult {
     self.init(
       violations: trial.violations, reached: trial.reached.all.map(\.rawValue),
       decided: trial.decided.rawValue, events: trial.events, longestWait: trial.longestWait)
+  }
+
+  init(_ result: StrategySearch.Result) {
+    self.init(
+      violations: [result.verdict].compactMap(\.self), events: result.events,
+      longestWait: result.longestWait)
+    impact = [
+      "throughput": .unsigned(result.throughput.bitPattern),
+      "abandoned": .count(result.abandonedCommits),
+      "situations": .array(result.situations.map(JSON.unsigned)),
+      "sent": .unsigned(UInt64(result.sent.bits)),
+    ]
+  }
+
+  func measurement(of scenario: Scenario) -> StrategySearch.Result {
+    var result = StrategySearch.Result(scenario, verdict: verdict)
+    result.events = events
+    result.longestWait = longestWait
+    result.throughput = Double(bitPattern: impact["throughput"]?.unsigned ?? 0)
+    result.abandonedCommits = Int(clamping: impact["abandoned"]?.unsigned ?? 0)
+    result.situations = impact["situations"]?.array?.compactMap(\.unsigned) ?? []
+    result.sent.bits = UInt32(clamping: impact["sent"]?.unsigned ?? 0)
+    return result
   }
 
   /// A trial that didn't get to its verdict.
@@ -40,7 +66,7 @@ extension TrialResult {
     return [
       "violations": .array(violations), "reached": .strings(reached),
       "decided": .unsigned(decided), "events": .unsigned(events),
-      "wait": .unsigned(longestWait.rawValue),
+      "wait": .unsigned(longestWait.rawValue), "impact": impact,
     ]
   }
 
@@ -51,7 +77,7 @@ extension TrialResult {
     else { return nil }
     self.init(
       violations: [], reached: reached.compactMap(\.string), decided: decided, events: events,
-      longestWait: Micros(wait))
+      longestWait: Micros(wait), impact: json["impact"] ?? .null)
     for found in all {
       guard let kind = found["kind"]?.string.flatMap(Violation.Kind.init(rawValue:)),
         let block = found["block"]?.unsigned, let detail = found["detail"]?.string,

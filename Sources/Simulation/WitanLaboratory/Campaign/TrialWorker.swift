@@ -1,5 +1,6 @@
 import CWitanSystem
 import Witan
+import WitanCampaigns
 import WitanSimulation
 import WitanSystem
 import WitanText
@@ -41,12 +42,14 @@ package final class TrialWorker: Sendable {
   }
 
   /// Runs a scenario for at most some seconds of processor time.
-  func run(_ scenario: Scenario, seeking kind: Violation.Kind?, seconds: UInt64) -> (
-    result: TrialResult, isAlive: Bool
-  ) {
+  func run(_ scenario: Scenario, seeking kind: Violation.Kind?, isMeasured: Bool, seconds: UInt64)
+    -> (
+      result: TrialResult, isAlive: Bool
+    )
+  {
     let task: JSON = [
       "scenario": .string(scenario.description), "seeking": .optional(kind?.rawValue, JSON.string),
-      "seconds": .unsigned(seconds),
+      "seconds": .unsigned(seconds), "measured": .bool(isMeasured),
     ]
     Self.send(task, to: socket)
     let (answer, message) = Self.receive(from: socket)
@@ -75,6 +78,10 @@ package final class TrialWorker: Sendable {
       let kind = task["seeking"]?.string.flatMap(Violation.Kind.init(rawValue:))
       do {
         let scenario = try Scenario(parsing: text, in: catalogue)
+        guard task["measured"] != .bool(true) else {
+          send(try TrialResult(StrategySearch.Result(of: scenario)).json, to: socket)
+          continue
+        }
         let trial = try Trial(
           of: scenario, seeking: kind, endsIfUnsafe: kind == nil && scenario.isWithinFaultBound)
         send(TrialResult(trial).json, to: socket)

@@ -67,6 +67,7 @@ struct TwinsCommand: Sendable {
     var begun: UInt64 = 0
     var done: UInt64 = 0
     var found: Finding?
+    let pool = TrialPool(executable: output.executable, limit: TrialPool.defaultLimit)
     try OrderedWork(size: jobs).run("scenarios", WorkRange(total: total), output) {
       () -> Scenario? in
       while begun < total, let index = indices.next() {
@@ -76,13 +77,18 @@ struct TwinsCommand: Sendable {
       }
       return nil
     } by: { scenario in
-      (try? Trial(of: scenario))?.verdict
-    } deliver: { scenario, violation in
+      Result { try pool.run(scenario).verdict }
+    } deliver: { scenario, result in
+      let violation = try result.get()
       done += 1
       if let violation { found = (scenario, violation) }
       return violation == nil
     }
     let wall = Double(Stopwatch.wall.nanoseconds - start) / 1e9
+    if let (scenario, violation) = found {
+      found?.scenario = try pool.shrink(scenario, kind: violation.kind, budget: budget).shrinker
+        .best
+    }
     return try report(found, of: space, done: done, wall: wall, output)
   }
 
@@ -95,9 +101,7 @@ struct TwinsCommand: Sendable {
     if let found {
       let kind = found.violation.kind
       code = ExitCode(isSafe: !kind.isSafety, isLive: kind.guarantee != .liveness, isBounded: false)
-      var shrinker = ScenarioShrinker(found.scenario, kind: kind, budget: budget)
-      shrinker.shrink()
-      var best = shrinker.best
+      var best = found.scenario
       best.story = ["\(found.violation)"]
       smallest = best.description
       violations.append([

@@ -155,7 +155,7 @@ struct RunReport {
       } else if judgement.excuse != nil {
         "not demanded: no quorum of correct members exists"
       } else if !outcome.isComplete {
-        "yes on a repaired network, but blocks were missing at the limit of \(scenario.limit)"
+        "yes on a repaired network, but blocks were missing at the scenario's limit"
       } else { nil }
     guard judgement.isLive, let reservation else { return verdict("live", of: .liveness) }
     return Fact("live", true, "live", reservation, .doubtful)

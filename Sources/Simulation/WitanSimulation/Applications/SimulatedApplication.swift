@@ -41,7 +41,10 @@ public struct SimulatedApplication: Hashable, Sendable {
   }
 
   /// A key-value store.
-  public static let store = Self("store", workload: StoreWorkload(needsDeposit: false))
+  public static let store = Self("store", workload: StoreWorkload())
+  /// The store with fees, ranges, indexes, private rows, alarms and failing commands. A plain model
+  /// checks its results.
+  public static let mixed = Self("mixed", workload: StoreWorkload(isMixed: true))
   /// A key-value store whose clients pay a deposit, so that validity depends on the state.
   public static let deposits = Self("deposits", workload: StoreWorkload(needsDeposit: true))
 
@@ -62,7 +65,7 @@ public struct Catalogue: Sendable {
   public var adversaries: [Adversaries.Behaviour]
 
   public init(
-    applications: [SimulatedApplication] = [.store, .deposits],
+    applications: [SimulatedApplication] = [.store, .mixed, .deposits],
     adversaries: [Adversaries.Behaviour] = []
   ) {
     self.applications = applications

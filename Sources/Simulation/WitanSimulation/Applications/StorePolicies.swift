@@ -15,20 +15,28 @@ package struct StorePolicies: Sendable {
   package var entries = 0
   /// Whether a quarter of the commands have claims.
   package var hasClaims = false
+  /// Whether it is the `MixedStore`.
+  var isMixed = false
+
+  /// Later than the empty block that certifies the command.
+  static let alarmDelay = Parameters().certificationDelay * 3
 
   package init() {}
 
   /// The store in its first state and first revision. The program also has a second revision.
   package var deployment: Deployment {
-    func deploy<Claim>(_: Claim.Type) -> Deployment {
+    func deploy<Claim>(_: Claim.Type) throws -> Deployment {
       let first = PolicedStore<NoApplication, Claim>(policies: self, former: NoApplication())
-      do {
-        return try Deployment(PolicedStore<_, Claim>(policies: self, former: first), revision: 1)
-      } catch {
-        preconditionFailure("the store has no first state: \(error)")
-      }
+      return try Deployment(PolicedStore<_, Claim>(policies: self, former: first), revision: 1)
     }
-    return hasClaims ? deploy(ModelClaim.self) : deploy(Never.self)
+    do {
+      guard isMixed else { return try hasClaims ? deploy(ModelClaim.self) : deploy(Never.self) }
+      let first = MixedStore(
+        store: PolicedStore(policies: self, former: NoApplication()), former: NoApplication())
+      return try Deployment(MixedStore(store: first.store, former: first), revision: 1)
+    } catch {
+      preconditionFailure("the store has no first state: \(error)")
+    }
   }
 }
 
@@ -52,6 +60,15 @@ extension KeyValueStore.Command {
     signal("members", (try? CBOR.encode(members)) ?? [])
   }
 
+  /// Its claims, if the scenario has claims.
+  var claims: [ModelClaim] {
+    // The operators' commands and the last writes of a run must get through, even if solvers
+    // differ.
+    if case .put = self, self != .refutable { return [] }
+    let claim = ModelClaim(digest: encodedDigest, isTrue: self != .refutable)
+    return !claim.isTrue || claim.digest.bytes[0] < 64 ? [claim] : []
+  }
+
   var isSignal: Bool { entry.key.count > 1 && entry.key[0] == UInt8(ascii: "#") }
 
   /// The command as an operation of a request.
@@ -68,7 +85,7 @@ private let withdrawals = Table<PublicKey, Done>("withdrawals")
 private let impossible = KeyValueStore.Command.impossible.bytes
 
 /// The shipped store under a scenario's policies.
-private struct PolicedStore<Former: ReplicatedApplication, Claim>: MembershipPolicy,
+struct PolicedStore<Former: ReplicatedApplication, Claim>: MembershipPolicy,
   AdmissionPolicy
 {
   typealias Command = KeyValueStore.Command
@@ -99,7 +116,7 @@ private struct PolicedStore<Former: ReplicatedApplication, Claim>: MembershipPol
     if command.isSignal {
       if command == .deposit { try tx.delete(withdrawals[tx.sender]) }
       if command == .withdraw { try tx.set(withdrawals[tx.sender], to: Done()) }
-      if command == .alarm { try tx.wake(at: tx.now + Self.alarmDelay, with: Done()) }
+      if command == .alarm { try tx.wake(at: tx.now + StorePolicies.alarmDelay, with: Done()) }
     }
     // The revisions differ, so that a replica which runs the wrong one gets another state.
     if Former.self != NoApplication.self {
@@ -107,9 +124,6 @@ private struct PolicedStore<Former: ReplicatedApplication, Claim>: MembershipPol
     }
     return try KeyValueStore().apply(command, in: &tx[as: KeyValueStore.self])
   }
-
-  /// Later than the empty block that certifies the command.
-  private static var alarmDelay: Duration { Duration(Micros(Parameters().certificationDelay * 3)) }
 
   func wake(_ alarm: Done, in tx: inout Transaction) throws { try tx.emit([]) }
 
@@ -143,17 +157,11 @@ private struct PolicedStore<Former: ReplicatedApplication, Claim>: MembershipPol
 }
 
 extension PolicedStore: ProofPolicy where Claim == ModelClaim {
-  func claims(for command: Command) -> [ModelClaim] {
-    // The operators' commands and the last writes of a run must get through, even if solvers
-    // differ.
-    if case .put = command, command != .refutable { return [] }
-    let claim = ModelClaim(digest: command.encodedDigest, isTrue: command != .refutable)
-    return !claim.isTrue || claim.digest.bytes[0] < 64 ? [claim] : []
-  }
+  func claims(for command: Command) -> [ModelClaim] { command.claims }
 }
 
 /// A claim that knows its own ruling, so that scenarios with claims need no Z3.
-private struct ModelClaim: Provable {
+struct ModelClaim: Provable {
   let digest: Digest
   let isTrue: Bool
   let title = "the command"

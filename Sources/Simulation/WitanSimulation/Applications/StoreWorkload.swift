@@ -5,7 +5,8 @@ import WitanDraw
 struct StoreWorkload: Workload {
   private typealias Command = KeyValueStore.Command
 
-  let needsDeposit: Bool
+  var needsDeposit = false
+  var isMixed = false
 
   func beginning(
     _ configuration: Cluster.Configuration, members: [Member], clients: [PublicKey],
@@ -13,6 +14,7 @@ struct StoreWorkload: Workload {
   ) throws -> (Genesis, Deployment) {
     var policies = StorePolicies()
     policies.needsDeposit = needsDeposit
+    policies.isMixed = isMixed
     policies.exclusive = configuration.exclusive
     policies.entries = configuration.entries
     policies.hasClaims = configuration.judging == .simulated
@@ -26,6 +28,7 @@ struct StoreWorkload: Workload {
       return try? .submit(commands(from: key, in: &run))
     }
     if run.cluster.administration.hasBallots, run.draw.chance(0.25) { return .governance }
+    if isMixed, run.draw.chance(0.6) { return mixedRead(of: client, in: &run) }
     let row = KeyValueStore.values[[UInt8(truncatingIfNeeded: key)]]
     switch run.draw.integer(in: 0...6) {
     case 0, 1: return .read(row.range)
@@ -37,12 +40,40 @@ struct StoreWorkload: Workload {
     }
   }
 
+  private func mixedRead(of client: Int, in run: inout Run) -> ClientCall? {
+    let key = run.draw.integer(in: Script.keys)
+    let owner =
+      run.draw.pick([run.cluster.key(of: client), run.cluster.key(of: 0), PublicKey()])
+      ?? PublicKey()
+    let block = run.certified > 0 && run.draw.chance(0.4) ? run.recentlyCertified() : nil
+    var range: RowRange
+    switch run.draw.integer(in: 0...7) {
+    case 0: return .read(Mixed.items[key])
+    case 1: return .read(Mixed.notes[Pair(owner, key % 2)])
+    case 2: return try? .ask(Script(drawing: &run.draw, isRead: true).bytes, provedAfter: block)
+    case 3 where run.certified > 0: return .events(after: run.eventCursor(of: client))
+    case 4: range = Mixed.items[where: \.first, is: key % 3].range
+    case 5, 6:
+      // Some begin or end among the rows of others.
+      range = Mixed.notes[first: owner].range
+      if run.draw.chance(0.2) { range.start = Mixed.notes.all.range.start }
+      if run.draw.chance(0.2) { range.end = Mixed.notes.all.range.end }
+    default: range = Mixed.items[from: key / 2, below: key + 1].range
+    }
+    range.isDescending = run.draw.chance(0.5)
+    return .read(range, limit: run.draw.integer(in: 1...4), provedAfter: block)
+  }
+
   private func commands(from key: UInt64, in run: inout Run) -> [Command] {
     let load = run.load
     // Only single commands share a request.
-    let count = load.calls > 1 && run.draw.chance(0.75) ? 1 : max(1, load.operations)
+    var count = load.calls > 1 && run.draw.chance(0.75) ? 1 : max(1, load.operations)
+    if isMixed { count = run.draw.integer(in: 1...count) }
     let firstSize = load.largeValueSize.flatMap { run.draw.chance(0.25) ? $0 : nil }
     var commands = (0..<UInt64(count)).map { index in
+      if isMixed, firstSize == nil, run.draw.chance(0.6) {
+        return Script(drawing: &run.draw).command(run.asked << 12 | index & 0xFFF)
+      }
       let size = (index == 0 ? firstSize : nil) ?? load.valueSize
       // Each value is unique, so that a read identifies its write.
       let value = (run.asked << 12 | index & 0xFFF).encoded
@@ -66,6 +97,5 @@ struct StoreWorkload: Workload {
     KeyValueStore.values[key(of: client)].range
   }
 
-  /// Each client has its own key: with a shared one, the linearisability search would explode.
   private func key(of client: Int) -> [UInt8] { Array("service \(client)".utf8) }
 }

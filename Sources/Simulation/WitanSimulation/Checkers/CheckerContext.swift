@@ -15,7 +15,10 @@ public struct CheckerContext: Sendable {
   public private(set) var faulty: NodeSet
   var solver: @Sendable (any Provable) -> Ruling = { $0.judgeInThisProcess() }
   var keepsHistory = false
-  var isOfStore = true
+  var simulated = SimulatedApplication.store
+  var hasClaims = false
+  /// The solver of each machine, which may leave claims open.
+  var solvers: [@Sendable (any Provable) -> Ruling] = []
   private var faultyNames: Set<ReplicaID> = []
 
   public init(
@@ -39,7 +42,9 @@ public struct CheckerContext: Sendable {
       faulty: cluster.faulty)
     solver = cluster.configuration.solver
     keepsHistory = cluster.configuration.keepsHistory
-    isOfStore = cluster.configuration.application.isStore
+    simulated = cluster.configuration.application
+    hasClaims = cluster.configuration.judging != .none
+    solvers = cluster.machines.map(\.solver)
   }
 
   /// Exempts machines from now on.

@@ -22,6 +22,10 @@ package struct Oracle: Sendable {
   package private(set) var accountability: AccountabilityChecker
   package private(set) var linearisability: LinearisabilityChecker
   package private(set) var completions: CompletionChecker
+  private var deliveries: DeliveryChecker
+  /// Nil unless the application is a store, or the mixed one.
+  private var claims: ClaimChecker?
+  private var model: ModelChecker?
   package private(set) var memory = MemoryChecker()
   /// Additional checkers. They receive all observations.
   package var others: [any Checker] = []
@@ -49,6 +53,9 @@ package struct Oracle: Sendable {
     accountability = AccountabilityChecker(context)
     linearisability = LinearisabilityChecker(context)
     completions = CompletionChecker(context)
+    deliveries = DeliveryChecker(context)
+    if context.simulated.isStore { claims = ClaimChecker(context) }
+    if context.simulated == .mixed { model = ModelChecker(context) }
   }
 
   /// Creates an oracle for a cluster without requests, which will keep the observations that it
@@ -70,6 +77,11 @@ package struct Oracle: Sendable {
       .map(\.element)
   }
 
+  /// The milestones that the checkers of single mechanisms have seen.
+  var reached: Milestones {
+    deliveries.reached.union(claims?.reached ?? []).union(model?.model.reached ?? [])
+  }
+
   /// Whether a violation of a kind was found.
   func hasFound(_ kind: Violation.Kind) -> Bool {
     (findings + [liveness]).contains { $0.violations.contains { $0.kind == kind } }
@@ -79,7 +91,8 @@ package struct Oracle: Sendable {
     [
       agreement.findings, validity.findings, state.findings, certificates.findings,
       lapses, accountability.findings, linearisability.findings,
-      completions.findings, memory.findings,
+      completions.findings, memory.findings, deliveries.findings, claims?.findings ?? Findings(),
+      model?.findings ?? Findings(),
     ] + others.map(\.findings)
   }
 
@@ -93,6 +106,8 @@ package struct Oracle: Sendable {
     accountability.context.distrust(nodes)
     linearisability.context.distrust(nodes)
     completions.context.distrust(nodes)
+    deliveries.context.distrust(nodes)
+    claims?.context.distrust(nodes)
     for index in others.indices { others[index].context.distrust(nodes) }
   }
 
@@ -149,6 +164,9 @@ package struct Oracle: Sendable {
       for index in others.indices { others[index].observe(observation) }
     }
     completions.observe(observation)
+    deliveries.observe(observation)
+    claims?.observe(observation)
+    model?.observe(observation)
     switch observation.event {
     case .sent(.manifest, _): certificates.observe(observation)
     case .replied, .answered, .clientRestarted:
@@ -192,7 +210,7 @@ package struct Oracle: Sendable {
     state.observe(observation)
     if state.frontier > frontier {
       validity.record(state.reference.output.replies, to: execution.requests)
-      for request in execution.requests { linearisability.record(stray: request) }
+      model?.compare(execution, by: state.reference, observation)
     }
   }
 

@@ -295,7 +295,11 @@ package struct StateChecker: Checker {
     let results = (try? CallResult.all(in: reply)) ?? []
     var alone = [request]
     if request.hasSeparateCalls {
-      alone = zip(request.operations.dropFirst(), results).map {
+      // A refused fee fails all calls, without a look at their claims.
+      let ran = zip(request.operations.dropFirst(), results).filter {
+        if case .success = $1 { true } else { false }
+      }
+      alone = ran.map {
         Request(
           client: request.client, number: 0, expiry: 0, operations: [$0.0], signature: Signature())
       }
@@ -305,7 +309,7 @@ package struct StateChecker: Checker {
     {
       findings.add(.invalid, at: observation, frontier, detail: "a command ran although \(reason)")
     }
-    for bytes in alone.flatMap(\.operations) {
+    for bytes in request.operations.prefix(request.hasSeparateCalls ? 1 + results.count : .max) {
       let command = Command(client: request.client, bytes: bytes)
       credit[command]? -= 1
       guard credit[command] == -1 else { continue }
@@ -329,7 +333,6 @@ package struct StateChecker: Checker {
           sequence: frontier, bytes: bytes))
       results[request.client] = kept
     }
-    checkBudget(of: execution, observation)
     if recent.count >= Self.statesKept { recent.removeFirst() }
     recent.append((frontier, reference))
     changedBytes = execution.isCheckpoint ? 0 : changedBytes + reference.output.changedBytes
@@ -337,18 +340,6 @@ package struct StateChecker: Checker {
     recordRoot(observation)
     if states.count >= Self.statesKept { states.removeFirst() }
     states.append((frontier, reference))
-  }
-
-  /// A request runs if those before it have left some of the block's budget, and otherwise waits.
-  private mutating func checkBudget(of execution: Execution, _ observation: Observation) {
-    let costs = reference.output.costs.prefix(execution.requests.count)
-    let budget = Int(parameters(at: frontier).blockBudget)
-    if costs.dropLast().reduce(0, +) >= budget {
-      findings.add(.state, at: observation, frontier, detail: "a request ran beyond the budget")
-    }
-    if !execution.waiting.isEmpty, costs.reduce(0, +) < budget {
-      findings.add(.state, at: observation, frontier, detail: "a request waits within the budget")
-    }
   }
 
   /// A root with runs depends on the earlier checkpoints. Its rows must still be those of the

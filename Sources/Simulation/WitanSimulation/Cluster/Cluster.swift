@@ -17,7 +17,7 @@ import WitanEvents
 /// The cluster passes each event to the part that owns its state: the `Fabric` (time, network and
 /// observations), the `Machines`, the `Clients`, the `FaultPlan` and the `Attackers`.
 package struct Cluster: Sendable {
-  package let configuration: Configuration
+  package internal(set) var configuration: Configuration
   /// The genesis of its network.
   package let genesis: Genesis
   package let scheme: SignatureScheme

@@ -103,6 +103,9 @@ extension Cluster {
     switch copy action {
     case .write(let records): checkWrite(records, isWhole: false, at: index, &own)
     case .rewrite(let records): checkWrite(records, isWhole: true, at: index, &own)
+    case .archive(let records, _):
+      // An audit may read the archive at any time, so that is as good as sending.
+      for case .decided(let certificate) in records { own.add(certificate) }
     case .send(let message, let receiver?): checkDisclosure(message, from: index, to: receiver)
     case .ask(.execute(let execution)):
       checkDecision(at: execution.sequence, of: index)

@@ -36,10 +36,9 @@ extension Cluster {
       ($0.kinds, NodeSet($0.receivers.filter { !core.contains($0) }), $0.cause)
     }
     fabric.network.favour(NodeSet(Array(core) + (machines.count..<fabric.network.nodes)))
-    let time = Timestamp(configuration.origin.time + now)
+    let time = configuration.origin.time + now
     for node in core {
-      let error = machines[node].clock.timeOfDay(at: now).rawValue &- time.rawValue
-      setClock(node, drift: 0, step: 0 &- Int64(bitPattern: error))
+      setClock(node, drift: 0, step: machines[node].clock.step(to: time, at: now))
       setDisk(node, syncTime: configuration.usualSyncTime)
       setDisk(node, isFull: false)
       resume(node)

@@ -6,18 +6,19 @@ struct FinalPhase {
   /// The run has a violation, or no quorum exists.
   private struct End: Error {}
 
-  private(set) var run: Run
+  var run: Run
   /// The reason why no quorum exists. It is the only excuse for a lack of progress.
   private(set) var excuse: NoProgressReason?
 
   /// The repaired machines, and those of them that are members.
   private var core: NodeSet = []
-  private var members: [Int] = []
-  private let delay: Micros
+  private(set) var members: [Int] = []
+  let delay: Micros
   /// The time for any demand that may have to wait for the effects of earlier faults to pass.
-  private let limit: Micros
-  /// The tag of each client's latest call for this judge, and its result.
-  private var calls: [Int: (tag: UInt64, end: FinishedCall?)] = [:]
+  let limit: Micros
+  /// The tag of each client's latest write for this judge.
+  private var writes: [Int: UInt64] = [:]
+  private(set) var ended: [UInt64: FinishedCall] = [:]
   private var nextApproval: Micros = 0
 
   init(of run: consuming Run) {
@@ -35,6 +36,7 @@ struct FinalPhase {
   /// `sustain`.
   mutating func judge(sustain: Micros) {
     var milestones: MilestoneWatch?
+    var checkers: [any Checker] = []
     do {
       try repair(run.cluster.chooseCore())
       if sustain > 0 { run.sustainLoad(for: sustain) }
@@ -44,8 +46,9 @@ struct FinalPhase {
       try demand(within: limit) { $0.unfinishedOperation }
       // The remaining faults are the judge's own.
       milestones = run.milestones.take()
+      swap(&checkers, &run.oracle.others)
       silenceByzantineMembers()
-      try demandPromptWrites()
+      try demandSpeed()
       try demandRest()
       run.expectRecovery()
       try demandNormalTimeouts()
@@ -54,6 +57,7 @@ struct FinalPhase {
     } catch {
       if excuse != nil { run.expectRecovery() }
     }
+    run.oracle.others += checkers
     run.milestones = milestones ?? run.milestones
     if excuse != nil { run.milestones?.record(.excused) }
   }
@@ -104,18 +108,18 @@ struct FinalPhase {
 
   /// Whether a client's latest write has run. If it has none, or that has failed, it begins one.
   private mutating func isServed(_ client: Int) -> Bool {
-    switch calls[client]?.end?.result {
-    case .success?: return true
-    case .failure(let failure)? where failure.effect == .ran: return true
-    default: break
-    }
+    if writes[client].flatMap({ ended[$0] })?.hasRun == true { return true }
     guard run.cluster.unfinished(of: client) == 0 else { return false }
-    run.asked += 1
-    let commands = run.workload.write(UInt8(truncatingIfNeeded: run.asked), by: client, in: run)
-    guard !commands.isEmpty else { return true }
-    calls[client] = (run.asked, nil)
-    run.cluster.ask(client, .call(ClientCall(.commands(commands)), tag: run.asked))
+    guard let call = run.nextWrite(by: client) else { return true }
+    writes[client] = ask(call, by: client)
     return false
+  }
+
+  /// Returns the call's tag.
+  mutating func ask(_ call: ClientCall, by client: Int) -> UInt64 {
+    run.asked += 1
+    run.cluster.ask(client, .call(call, tag: run.asked))
+    return run.asked
   }
 
   private mutating func demandConvergence() throws {
@@ -151,34 +155,7 @@ struct FinalPhase {
     return nil
   }
 
-  // MARK: Promptness
-
-  /// A write needs five message delays, or seven if the client first asks for the latest block.
-  private var promptWrite: Micros { delay * 10 + Micros(run.cluster.parameters.batchDelay) }
-
-  /// Some writes meet a change of leader, so three must be prompt before six are slow.
-  private mutating func demandPromptWrites() throws {
-    try demand(within: limit) { phase in
-      let hasBacklog = phase.members.allSatisfy { phase.run.cluster.waitingRequests(at: $0) > 0 }
-      return hasBacklog ? "the waiting requests aren't executed" : nil
-    }
-    var prompt = 0
-    var slow: [Micros] = []
-    while prompt < 3 {
-      let time = try timeWrite(within: limit)
-      if time <= promptWrite { prompt += 1 } else { slow.append(time) }
-      if slow.count == 6 {
-        try fail("writes take \(slow.sorted()[3]) on good links, where \(promptWrite) is enough")
-      }
-    }
-  }
-
-  private mutating func timeWrite(within span: Micros, _ occasion: String = "") throws -> Micros {
-    let began = run.cluster.now
-    calls[0] = nil
-    try demand(within: span) { $0.isServed(0) ? nil : "client 0 isn't served" + occasion }
-    return (calls[0]?.end?.time ?? began) - began
-  }
+  // MARK: Time-outs
 
   /// Eight round trips, with room for the variation of the work.
   private var normalTimeout: Micros {
@@ -194,7 +171,7 @@ struct FinalPhase {
         .map { "the time-out of \($0.id) doesn't return from \($0.viewTimeout) to normal" }
     }
     let laps = UInt64(1 + members.count / StatusBody.seatsAsked)
-    try demand(within: .seconds(5) * laps + promptWrite) {
+    try demand(within: .seconds(5) * laps + delay * 10) {
       excess($0) { normal * (1 << $0.backoff) }
     }
     try demand(within: limit, underLoad: true) { excess($0) { _ in normal * 4 } }
@@ -214,7 +191,10 @@ struct FinalPhase {
     // The leaders that follow may be absent, too.
     let voters = members.count(where: run.cluster.isFit)
     let views = UInt64(2 + max(0, latest.currentMembers.count - voters))
-    _ = try timeWrite(within: normalTimeout * 4 * views, " after its leader's crash")
+    writes[0] = nil
+    try demand(within: normalTimeout * 4 * views) {
+      $0.isServed(0) ? nil : "client 0 isn't served after its leader's crash"
+    }
   }
 
   // MARK: Rest
@@ -248,16 +228,12 @@ struct FinalPhase {
   }
 
   private mutating func demandCertifiedReads() throws {
-    calls = [:]
     for client in run.cluster.clients.indices {
       guard let rows = run.workload.publicRows(of: client, in: run) else { continue }
-      run.asked += 1
-      calls[client] = (run.asked, nil)
-      run.cluster.ask(client, .call(.read(rows, limit: 1, provedAfter: 1), tag: run.asked))
-    }
-    try demand(within: limit) { phase in
-      phase.calls.keys.sorted().first { (try? phase.calls[$0]?.end?.result.get()) == nil }
-        .map { "client \($0) can't read what is certified" }
+      let tag = ask(.read(rows, limit: 1, provedAfter: 1), by: client)
+      try demand(within: limit) {
+        $0.ended[tag]?.hasRun == true ? nil : "client \(client) can't read what is certified"
+      }
     }
   }
 
@@ -267,7 +243,7 @@ struct FinalPhase {
   ///
   /// Looks become rarer, or a long wait on fast links would take millions of events. They stay
   /// frequent enough for the leader's turn to pass.
-  private mutating func demand(
+  mutating func demand(
     within span: Micros, underLoad: Bool = false, or kind: Violation.Kind = .liveness,
     _ missing: (inout Self) -> String?
   ) throws {
@@ -277,21 +253,25 @@ struct FinalPhase {
     while let text = missing(&self) {
       guard run.cluster.now < end else { try fail("\(text) within \(span)", kind) }
       if underLoad { run.askIdleClients() }
-      var ended: [FinishedCall] = []
-      run.pass(
-        until: min(end, run.cluster.now + pause),
-        onObservations: {
-          for observation in $0 {
-            if case .finished(let call) = observation.event { ended.append(call) }
-          }
-        })
-      for call in ended where calls[call.client]?.tag == call.tag { calls[call.client]?.end = call }
+      try wait(for: min(end - run.cluster.now, pause))
       pause = min(longest, pause * 5 / 4)
-      try keepConditions()
     }
   }
 
-  private mutating func fail(_ text: String, _ kind: Violation.Kind = .liveness) throws -> Never {
+  mutating func wait(for span: Micros) throws {
+    var calls: [FinishedCall] = []
+    run.pass(
+      until: run.cluster.now + span,
+      onObservations: {
+        for observation in $0 {
+          if case .finished(let call) = observation.event { calls.append(call) }
+        }
+      })
+    for call in calls { ended[call.tag] = call }
+    try keepConditions()
+  }
+
+  mutating func fail(_ text: String, _ kind: Violation.Kind = .liveness) throws -> Never {
     run.oracle.record(kind, "\(text): \(run.diagnosis)", at: run.cluster.now)
     throw End()
   }

@@ -86,6 +86,28 @@ public enum Milestone: String, CaseIterable, Sendable {
   case unknownFate = "unknown-fate"
   /// A read wasn't answered.
   case unanswered
+  /// A leader proposed a block by the digests of its requests.
+  case compactProposal = "compact-proposal"
+  /// A leader sent a backup the requests that it lacked.
+  case requestsFetched = "requests-fetched"
+  /// A replica told the others that it had proved a request.
+  case claimProved = "claim-proved"
+  /// A replica accepted a claim that its own solver had left open, because a quorum had proved it.
+  case claimEndorsed = "claim-endorsed"
+  /// A follower was sent a block.
+  case followerFed = "follower-fed"
+  /// A call failed after it had changed rows.
+  case rolledBack = "rolled-back"
+  /// A call exceeded its budget.
+  case overBudget = "over-budget"
+  /// A request waited for the budget of a later block.
+  case blockBudgetUsed = "block-budget-used"
+  /// A command exceeded the storage quota.
+  case overQuota = "over-quota"
+  /// An alarm ran.
+  case alarm
+  /// An alarm failed.
+  case alarmFailed = "alarm-failed"
   /// The cluster has met all demands of the final phase.
   case settled
   /// No quorum existed in the final phase, so that no progress could be demanded.

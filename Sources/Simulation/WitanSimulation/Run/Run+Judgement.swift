@@ -20,7 +20,9 @@ extension Run {
       let earlier = run.violations
       var run = run
       run.recorded = []
-      let isInterrupted = !outcome.isComplete && run.cluster.now < scenario.limit
+      let isInterrupted =
+        !outcome.isComplete && run.cluster.now < scenario.limit
+        && run.cluster.events < scenario.eventLimit ?? .max
       excuse = isInterrupted ? nil : run.conclude(sustain: scenario.sustain)
       violations = run.violations
       continuation = earlier.isEmpty && !violations.isEmpty ? run : nil

@@ -86,6 +86,15 @@ extension Run {
       client, .call(call, tag: asked, timeout: (load.clientTimeout ?? limit).map { Duration($0) }))
   }
 
+  mutating func moveCursor(after call: FinishedCall) {
+    do {
+      cursors[call.client] = try (call.result.get().value(or: Never.self) as EventBatch<Never>)
+        .cursor
+    } catch {
+      if case Aborted.eventsLost(let oldest) = error { cursors[call.client] = oldest }
+    }
+  }
+
   package func eventCursor(of client: Int) -> EventCursor { cursors[client] ?? .start }
 
   /// The earliest block for a proved read: the latest certified one, the next one, or zero. Zero

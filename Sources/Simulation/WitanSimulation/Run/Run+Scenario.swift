@@ -63,6 +63,8 @@ extension Run {
     _ scenario: Scenario, onDecision: (DecidedBlock) -> Void = { _ in },
     onObservations: ([Observation]) -> Void = { _ in }, unless isCancelled: () -> Bool = { false }
   ) -> Outcome {
+    eventLimit = scenario.eventLimit ?? .max
+    defer { eventLimit = .max }
     run(
       until: scenario.limit, onDecision: onDecision, onObservations: onObservations,
       unless: isCancelled)
@@ -72,7 +74,7 @@ extension Run {
       let calm = max(cluster.now, min(scenario.lastChange, scenario.limit))
       let end = calm + Micros(cluster.parameters.turn)
       pass(until: calm, onDecision: onDecision, onObservations: onObservations)
-      while !isAtRest, !hasFound, cluster.now < end {
+      while !isAtRest, !isStopped, cluster.now < end {
         pass(
           until: cluster.now + cluster.messageDelay, onDecision: onDecision,
           onObservations: onObservations)

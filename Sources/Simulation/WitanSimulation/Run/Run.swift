@@ -97,6 +97,8 @@ package struct Run: Sendable {
   var nextLook: UInt64 = .max
   /// Whether that violation was found.
   private(set) var hasFound = false
+  var eventLimit = UInt64.max
+  var isStopped: Bool { hasFound || cluster.fabric.events >= eventLimit }
 
   /// Creates a run until `blocks` blocks are decided. Without checks it only counts.
   package init(
@@ -171,7 +173,7 @@ package struct Run: Sendable {
   ) {
     defer { processObservations(onDecision: onDecision, onObservations: onObservations) }
     mayBeDone = true
-    while !hasFound, !isCancelled() {
+    while !isStopped, !isCancelled() {
       if mayBeDone {
         mayBeDone = false
         if isDone { return }
@@ -186,11 +188,11 @@ package struct Run: Sendable {
     until moment: Micros, onDecision: (DecidedBlock) -> Void = { _ in },
     onObservations: ([Observation]) -> Void = { _ in }
   ) {
-    while !hasFound, let next = cluster.nextTime(), next <= moment {
+    while !isStopped, let next = cluster.nextTime(), next <= moment {
       step(onDecision: onDecision, onObservations: onObservations)
     }
     processObservations(onDecision: onDecision, onObservations: onObservations)
-    if !hasFound { cluster.wait(until: moment) }
+    if !isStopped { cluster.wait(until: moment) }
   }
 
   /// Processes the next event; returns false if there is none. Mere records may be reported later,
@@ -257,11 +259,7 @@ package struct Run: Sendable {
       waits.recordRequest(of: observation.node, at: observation.time)
     case .finished(let finished):
       waits.recordEnd(of: observation.node, at: observation.time)
-      if feeds.remove(finished.tag) != nil,
-        let batch: EventBatch<Never> = try? finished.result.get().value(or: Never.self)
-      {
-        cursors[finished.client] = batch.cursor
-      }
+      if feeds.remove(finished.tag) != nil { moveCursor(after: finished) }
       guard isAsking else { return }
       if load.rest == 0 || finished.client == 0 { return askOrSlowDown(finished.client) }
       resting.append((finished.client, decidedFinally))

@@ -65,7 +65,7 @@ public struct Trial: Sendable {
     }
     run.conclude(sustain: scenario.sustain)
     longestWait = run.waits.longestWait(until: run.cluster.now)
-    var reached = run.milestones?.reached ?? Milestones()
+    var reached = run.oracle.reached.union(run.milestones?.reached ?? [])
     reached.formUnion(try run.workload.milestones(in: run))
 
     self.reached = reached

@@ -137,6 +137,9 @@ extension Scenario {
       "limit", \.limit, .duration(.milliseconds(1)...Micros.longestGiven),
       "virtual time after which the run is stopped"),
     Setting(
+      "event-limit", \.eventLimit, .integer(1...UInt64.max),
+      "number of simulated events after which the run is stopped"),
+    Setting(
       "first-height", \.origin.height, .integer(0...(1 << 56)),
       "block after which the network begins"),
     Setting("first-view", \.origin.view, .integer(0...(1 << 39)), "view in which it begins"),

@@ -138,6 +138,8 @@ public struct Scenario: Hashable, Sendable {
   public var cores = 4
   /// The virtual time after which the run is stopped.
   public var limit = Micros.seconds(60)
+  /// The number of simulated events after which the run is stopped, too.
+  public var eventLimit: UInt64?
   /// The seed of all random choices.
   public var seed: UInt64 = 1
   public var adversaries: [AdversaryRole] = []

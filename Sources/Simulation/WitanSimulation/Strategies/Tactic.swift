@@ -80,7 +80,7 @@ package enum Tactic: Hashable, Sendable {
 
 /// A set of kinds of message, including replies and answers to clients.
 public struct MessageKinds: Hashable, Sendable, ExpressibleByArrayLiteral {
-  private var bits: UInt32 = 0
+  package var bits: UInt32 = 0
 
   /// Nil is a client's request that a replica forwards.
   public init(_ kinds: some Sequence<StatementKind?>) {

@@ -47,6 +47,12 @@ package struct LocalClock: Equatable, Sendable {
     self.drift = min(max(drift, -Self.driftLimit), Self.driftLimit)
   }
 
+  /// The step that takes the time of day to a value. A clock that was set back far enough shows
+  /// zero, and so hides its error.
+  func step(to time: Micros, at now: Micros) -> Int64 {
+    Int64(bitPattern: time.rawValue &- monotonic(at: now).rawValue) &- offset
+  }
+
   package mutating func step(by micros: Int64) {
     offset = offset.addingReportingOverflow(micros).partialValue
   }

@@ -179,7 +179,7 @@ struct ShrinkCommandTests {
     let correct = Session("campaign", "shrink", try write("replicas 4\n"))
     #expect(correct.code == .usage && correct.errors.contains("it doesn't fail"))
     let late = try write("blocks 30\nlimit 3s\n1s.. crash 0,1\n")
-    #expect(Session("simulate", "--scenario", late).code == .liveness)
+    #expect(Session("simulate", "--scenario", late).code == .success)
     let refused = Session("campaign", "shrink", late)
     #expect(refused.code == .usage && refused.errors.contains(" of 30 blocks in time"))
   }

@@ -28,15 +28,12 @@ struct AgreementOfViewsTests {
     _ = try headline(of: scenario.description)
   }
 
-  @Test(arguments: [
-    (
-      "adversary equivocating-leader on 0,1",
+  @Test func `each view opens with the first violation`() throws {
+    let start =
       "Safety was violated beyond the fault bound (a third or more of the voting power is Byzantine): fork in block #1 at r"
-    ),
-    ("limit 3s\n100ms.. crash 0,1", "Liveness was violated: stall at "),
-  ])
-  func `each view opens with the first violation`(faults: String, start: String) throws {
-    #expect(try headline(of: "blocks 4\n\(faults)")?.hasPrefix(start) == true)
+    #expect(
+      try headline(of: "blocks 4\nadversary equivocating-leader on 0,1")?.hasPrefix(start) == true)
+    #expect(try headline(of: "blocks 4\nlimit 3s\n100ms.. crash 0,1") == nil)
   }
 
   @Test(arguments: [

@@ -181,7 +181,13 @@ struct SlowDiskTests {
     let network = try Network()
     let locks = network.blocks(2).map { Journal.Record.locked(network.lock($0)) }
     var writer = JournalWriter([locks[0]], window: 16)
-    writer.append(locks[1])
+    // The last run may not have synced its records.
+    guard case .rewrite? = writer.next(archivingUntil: 0) else {
+      Issue.record("an inherited record is archived before it is durable")
+      return
+    }
+    writer.recordWritten(journalSize: 1)
+    writer.append(.decided(network.committed(network.blocks(2)[1].header)))
     guard case .archive([locks[0]], _)? = writer.next(archivingUntil: 0) else {
       Issue.record("the archive doesn't get exactly the written record")
       return

@@ -19,7 +19,9 @@ struct DrawingTests {
 
   @Test func `the smallest choices give the default scenario`() {
     var draw = Draw(replaying: [])
-    #expect(Scenario(drawing: &draw) == Scenario())
+    var plain = Scenario()
+    plain.eventLimit = 3_200
+    #expect(Scenario(drawing: &draw) == plain)
   }
 
   /// Inputs that are never drawn hide faults (F53), so their shares are measured.

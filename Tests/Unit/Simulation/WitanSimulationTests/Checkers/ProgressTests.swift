@@ -67,7 +67,7 @@ struct ProgressTests {
     let text = "adversary delay commit by 75% on 0-3"
     let tactic = try #require(try scenario(text).adversaries.first?.tactic)
     let detail = try stall("adversary defect on 0-3", defect: tactic)
-    #expect(detail.hasPrefix("writes take"), "\(detail)")
+    #expect(detail.hasPrefix("a write takes"), "\(detail)")
   }
 
   @Test func `time-outs return to normal within seconds of a slow period`() throws {

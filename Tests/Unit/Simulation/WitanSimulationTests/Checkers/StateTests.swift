@@ -227,14 +227,21 @@ struct StateTests {
       else { return nil }
       return CallOutcome([CallResult([2, 0] as [UInt8])], in: sequence)
     }
-    #expect(Set(read) == [.state, .linearisability])
+    #expect(Set(read) == [.state])
     let write = kinds { _, finished in
       guard finished.tag == 9, let sequence = try? finished.result.get().block else {
         return nil
       }
       return CallOutcome([CallResult([UInt8]())], in: sequence)
     }
-    #expect(Set(write) == [.state, .linearisability])
+    #expect(Set(write) == [.state])
+    let early = kinds { node, finished in
+      guard node == 4, finished.tag == 105, let outcome = try? finished.result.get() else {
+        return nil
+      }
+      return CallOutcome(outcome.results, in: 1)
+    }
+    #expect(early.contains(.linearisability))
   }
 }
 

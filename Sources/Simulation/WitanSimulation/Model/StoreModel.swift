@@ -1,0 +1,225 @@
+import Witan
+
+/// What the `MixedStore` must do according to `Documentation/Build/Applications.md`, on a
+/// dictionary and some arrays. It shares only the encodings of keys and values with the engine, so
+/// it notices faults that all replicas have alike.
+struct StoreModel: Sendable {
+  struct Alarm {
+    let time: Timestamp
+    let number: Int
+    let sender: PublicKey
+    let script: Script
+  }
+
+  /// All that a failed call rolls back.
+  struct Data {
+    var items: [UInt8: [UInt8]] = [:]
+    /// The rows of all tables, with the items, as bytes.
+    var rows: [[UInt8]: [UInt8]] = [:]
+    var events: [(event: [UInt8], block: SequenceNumber)] = []
+    var alarms: [Alarm] = []
+    var alarmCount = 0
+    /// The storage that counts against the quota.
+    var space = 0
+  }
+
+  var data = Data()
+  private(set) var revision = 1
+  var parameters: Parameters
+  private(set) var block: SequenceNumber = 0
+  private(set) var now: Timestamp = 0
+  private(set) var reached = Milestones()
+  private let hasClaims: Bool
+
+  private var failedAlarms: [Alarm] = []
+  /// The least budget with which one of those has failed, and the first that gets a new attempt.
+  private var failedBudget = UInt32.max
+  private var nextRetry: Alarm?
+
+  // The present call.
+  var sender = PublicKey()
+  var cost = 0
+  var isCommand = false
+
+  init(_ context: CheckerContext) {
+    parameters = context.genesis.parameters
+    hasClaims = context.hasClaims
+    data.space = Self.spaceStep
+    var rows = context.application.state.entries(withPrefix: KeyValueStore.values.all.range.start)
+    while let (key, value) = try? rows.next() { freely { try $0.write(key, value) } }
+    for key in Script.keys.dropFirst(2) { freely { try $0.write(item: key, [key % 3, key]) } }
+  }
+
+  /// The time at which an alarm needs a block.
+  var deadline: Timestamp? { nextRetry == nil ? data.alarms.map(\.time).min() : 0 }
+
+  // MARK: Blocks
+
+  /// Returns the results and the cost of each request that runs.
+  mutating func execute(_ execution: Execution) -> [(results: [CallResult], cost: Int)] {
+    block = execution.sequence
+    now = execution.header.timestamp
+    parameters = execution.terms?.parameters ?? parameters
+    isCommand = false
+    if parameters.revision > revision { freely { try $0.migrate() } }
+    if !block.rawValue.isMultiple(of: 3) {
+      freely { try $0.write(Mixed.lastBlock.key, CBOR.encode($0.block.rawValue)) }
+    }
+    retryFailedAlarms()
+    runDueAlarms()
+    var ran: [(results: [CallResult], cost: Int)] = []
+    for request in execution.requests + execution.waiting {
+      guard ran.reduce(0, { $0 + $1.cost }) < parameters.blockBudget else {
+        reached.insert(.blockBudgetUsed)
+        break
+      }
+      let results = run(request)
+      ran.append((results, cost + Self.size(of: results) / Self.unitBytes))
+    }
+    return ran
+  }
+
+  private mutating func migrate() throws {
+    try write(item: 2, nil)
+    try write(item: 3, [1, 1])
+    revision = 2
+    data.space += Self.spaceStep * (1 + Script.keys.count { data.items[$0]?.last != nil })
+    if !failedAlarms.isEmpty { failedBudget = 0 }
+  }
+
+  /// Runs a call that has no budget.
+  private mutating func freely(_ body: (inout Self) throws -> Void) {
+    cost = .min
+    _ = attempt(body)
+  }
+
+  /// Rolls a call back if it fails, and returns its error then.
+  mutating func attempt(_ body: (inout Self) throws -> Void) -> CallResult? {
+    let before = data
+    do {
+      try body(&self)
+      return nil
+    } catch {
+      if data.rows != before.rows { reached.insert(.rolledBack) }
+      if case Aborted.overBudget = error { reached.insert(.overBudget) }
+      if case Aborted.overQuota = error { reached.insert(.overQuota) }
+      data = before
+      return (error as? Aborted).map { .aborted($0) }
+        ?? .failure((try? CBOR.encode(Mixed.Refusal())) ?? [])
+    }
+  }
+
+  // MARK: Alarms
+
+  private static func precedes(_ one: Alarm, _ other: Alarm) -> Bool {
+    (one.time, one.number) < (other.time, other.number)
+  }
+
+  private mutating func runDueAlarms() {
+    cost = 0
+    for alarm in data.alarms.sorted(by: Self.precedes) where alarm.time <= now {
+      guard let hasSucceeded = run(alarm) else { return }
+      data.alarms.removeAll { $0.number == alarm.number }
+      reached.insert(hasSucceeded ? .alarm : .alarmFailed)
+      guard !hasSucceeded else { continue }
+      failedBudget = min(failedAlarms.isEmpty ? .max : failedBudget, parameters.requestBudget)
+      failedAlarms = (failedAlarms + [alarm]).sorted(by: Self.precedes)
+    }
+  }
+
+  private mutating func retryFailedAlarms() {
+    if parameters.requestBudget > failedBudget {
+      failedBudget = parameters.requestBudget
+      nextRetry = failedAlarms.first
+    }
+    guard let first = nextRetry.take() else { return }
+    cost = 0
+    for alarm in failedAlarms where !Self.precedes(alarm, first) {
+      guard let hasSucceeded = run(alarm) else { return nextRetry = alarm }
+      if hasSucceeded { failedAlarms.removeAll { $0.number == alarm.number } }
+    }
+  }
+
+  /// Whether an alarm succeeds. Nil if earlier ones have left it too little of their budget.
+  private mutating func run(_ alarm: Alarm) -> Bool? {
+    let isFirst = cost == 0
+    sender = alarm.sender
+    let error = attempt {
+      try $0.pay(1)
+      try $0.occupy(-Self.spaceStep)
+      _ = try $0.run(alarm.script)
+    }
+    return error == .aborted(.overBudget) && !isFirst ? nil : error == nil
+  }
+
+  // MARK: Requests
+
+  private static func size(of results: [CallResult]) -> Int {
+    results.reduce(0) { $0 + $1.encoded.count }
+  }
+
+  private mutating func run(_ request: Request) -> [CallResult] {
+    let operations = Array(request.operations)
+    let isShared = operations.first == Request.separateCalls
+    let calls = isShared ? operations.dropFirst().map { [$0] } : [operations]
+    sender = request.client
+    cost = 0
+    isCommand = false
+    if let refusal = attempt({ try $0.takeFee(for: request) }) { return calls.map { _ in refusal } }
+
+    isCommand = true
+    var all: [CallResult] = []
+    var readable = 4 * request.footprint
+    for call in calls {
+      // A call that doesn't fit into a shared request ends it, and comes again.
+      if isShared, hasClaims, KeyValueStore.Command(call[0])?.claims.isEmpty == false { break }
+      var results: [CallResult] = []
+      var isTooLong = false
+      let error = attempt { model in
+        for operation in call {
+          results.append(.success(try model.run(operation, reading: &readable)))
+          isTooLong = Self.size(of: all + results) > Bounds.replyBytes
+          if isTooLong { throw Aborted.tooLarge }
+        }
+      }
+      if isTooLong { return isShared ? all : [.aborted(.tooLarge)] }
+      if error == .aborted(.overBudget), !all.isEmpty { break }
+      all += error.map { results.map { _ in .rolledBack } + [$0] } ?? results
+    }
+    return all
+  }
+
+  private mutating func takeFee(for request: Request) throws {
+    let key = Mixed.fees[sender].key
+    let paid: UInt64 = try read(key).map { try CBOR.decode(from: $0) } ?? 0
+    try write(key, CBOR.encode(paid + 1))
+    if Mixed.refusesFee(of: request) { throw Mixed.Refusal() }
+  }
+
+  private mutating func run(_ operation: [UInt8], reading readable: inout Int) throws -> [UInt8] {
+    guard operation.starts(with: Request.separateCalls) else {
+      guard let command = KeyValueStore.Command(operation) else { throw Aborted.malformed }
+      return try CBOR.encode(run(command))
+    }
+    let key = Array(operation.dropFirst())
+    // A key begins with the name of its table. The engine's own rows have a zero there.
+    let length = Int(key.first ?? 0) % 128
+    guard length > 0, key.count > length, !key[1...length].contains(0) else {
+      throw Aborted.malformed
+    }
+    try pay(1)
+    guard Self.allows(sender, toRead: key, key) else { throw Aborted.forbidden }
+    let row = data.rows[key] ?? []
+    cost += (key.count + row.count) / Self.unitBytes
+    guard row.count <= readable else { throw Aborted.tooLarge }
+    readable -= row.count
+    return row
+  }
+
+  /// Whether the rows between two keys are public, or the reader's own notes.
+  static func allows(_ reader: PublicKey, toRead first: [UInt8], _ last: [UInt8]) -> Bool {
+    guard first[0] >= Access.private.rawValue else { return true }
+    let own = Mixed.notes[first: reader].range
+    return first.starts(with: own.start) && !own.end.lexicographicallyPrecedes(last)
+  }
+}
