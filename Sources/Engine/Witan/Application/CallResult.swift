@@ -80,7 +80,7 @@ package enum Reading: Hashable, Codable, Sendable {
 
   /// Whether a single replica can prove the answer.
   package var hasProof: Bool {
-    if case .rows(let range, _) = self { range.isPublic } else { false }
+    if case .rows(let range, _) = self { range.isValid && range.isPublic } else { false }
   }
 
   /// The number of rows that one question reads at most.

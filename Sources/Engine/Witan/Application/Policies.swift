@@ -80,7 +80,8 @@ public protocol BlockPolicy: ReplicatedApplication {
 public protocol MembershipPolicy: ReplicatedApplication {
   /// The members that the application wants. After nil or a throw, its last choice stays. A network
   /// with an ``Parameters/epochLength`` asks at each checkpoint. A new choice takes effect like an
-  /// approved one, once its nodes are ready: see ``Governance``.
+  /// approved one, once its nodes are ready: see ``Governance``. A newcomer with a follower's ID
+  /// and another key stays among the ``BlockInput/awaitedMembers`` until that follower is removed.
   func nextMembers(in state: Snapshot) throws -> [Member]?
 }
 

@@ -117,6 +117,14 @@ public struct Governance: Hashable, Codable, Sendable {
     }
   }
 
+  /// The application's newcomers that have a follower's ID and another key. They count as absent.
+  /// If they joined, anyone with a stake could end that follower's feed. If they were left out, the
+  /// others might not keep the fault bound.
+  private var clashingLearners: [Member] {
+    guard isChoicePending else { return [] }
+    return learners.filter { new in followers.contains { $0.id == new.id && $0.key != new.key } }
+  }
+
   /// Whether a key may send directives.
   func isInOffice(_ key: PublicKey) -> Bool {
     administrators.contains(key) || (members.members + nextMembers).contains { $0.key == key }
@@ -128,12 +136,13 @@ public struct Governance: Hashable, Codable, Sendable {
   /// needed.
   public var awaited: [Member] {
     guard pending != nil, nextStep == nil else { return [] }
+    guard clashingLearners.isEmpty else { return clashingLearners }
     let late = learners.filter { !ready.contains($0.key) }
     return late.isEmpty ? nextMembers.filter { !ready.contains($0.key) } : late
   }
 
   private var nextStep: (members: [Member], parameters: Parameters)? {
-    guard let pending else { return nil }
+    guard let pending, clashingLearners.isEmpty else { return nil }
     let next = nextMembers
     let learners = learners
     guard learners.allSatisfy(members.members.contains) else {
@@ -191,10 +200,6 @@ public struct Governance: Hashable, Codable, Sendable {
   mutating func choose(
     _ named: [Member], at sequence: SequenceNumber
   ) throws(ImpossibleMembership) {
-    // Otherwise anyone with a stake could take a follower's ID, and so end its feed.
-    let named = named.filter { member in
-      !followers.contains { $0.id == member.id && $0.key != member.key }
-    }
     let digest = SHA256.hash(named.flatMap(\.encoded))
     guard digest != choice, !hasChanged, isChoicePending || pending?.members == nil else { return }
     choice = digest
@@ -234,9 +239,8 @@ public struct Governance: Hashable, Codable, Sendable {
   }
 
   mutating func recordReady(_ key: PublicKey, for digest: Digest) {
-    if digest == pending?.encodedDigest, awaited.contains(where: { $0.key == key }) {
-      ready.append(key)
-    }
+    guard digest == pending?.encodedDigest, clashingLearners.isEmpty else { return }
+    if awaited.contains(where: { $0.key == key }) { ready.append(key) }
   }
 
   // MARK: Approvals

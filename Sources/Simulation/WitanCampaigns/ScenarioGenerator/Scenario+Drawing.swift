@@ -334,8 +334,9 @@ struct ScenarioDraft {
     case .canary where draw.chance(0.8): all
     case .canary: draw.shuffled(all)
     case _ where !light.isEmpty: light
-    case .strategies where draw.chance(0.5): all
     case .viewchange where draw.chance(0.5): all.dropFirst() + [0]
+    // In a short scenario, only the first leader is sure to get its turn.
+    case _ where draw.chance(0.5): all
     default: draw.shuffled(all)
     }
   }

@@ -61,7 +61,7 @@ extension AdversaryContext {
   }
 
   /// Another body with the same epoch, view and sequence number, signed anew.
-  func reseal<Body>(_ sealed: Sealed<Body>, _ body: Body) -> Sealed<Body>? {
+  func reseal<Body>(_ sealed: Sealed<some StatementBody>, _ body: Body) -> Sealed<Body>? {
     let statement = sealed.statement
     return seal(
       statement.kind, body, epoch: statement.epoch, view: statement.view,

@@ -36,13 +36,31 @@ struct Censor: Adversary {
 /// a wrong parent, an unsigned request, false claims, and so on.
 struct InvalidProposer: Adversary {
   private var number: UInt64 = 0
+  private var parentTime: Timestamp = 0
+
+  mutating func answer(
+    _ question: Question, honestly response: Response?, _ context: inout AdversaryContext
+  ) -> Response? {
+    if case .execute(let execution) = question { parentTime = execution.header.timestamp }
+    return response
+  }
 
   mutating func send(_ message: Message, to audience: Audience, _ context: inout AdversaryContext) {
-    guard case .prePrepare(let proposal) = message,
+    guard case .prePrepare(let proposal) = message, isWorthSpoiling(proposal.body, &context),
       let block = spoilt(proposal.body, &context), let other = context.reseal(proposal, block)
     else { return context.pass(message, to: audience) }
     vouch(for: other, to: audience, &context)
-    context.pass(.prePrepare(other), to: audience)
+    let compact = context.reseal(proposal, CompactBlock(block, including: block.requests))
+    let form = context.draw.chance(0.5) ? compact.map(Message.compactPrePrepare) : nil
+    context.pass(form ?? .prePrepare(other), to: audience)
+  }
+
+  /// An invalid block ends the leader's turn, so some valid ones must come first. The block after a
+  /// checkpoint has its parent outside the window.
+  private func isWorthSpoiling(_ block: Block, _ context: inout AdversaryContext) -> Bool {
+    let parent = block.header.height.previous.rawValue
+    return context.draw.chance(
+      parent.isMultiple(of: context.parameters.checkpointInterval) ? 0.75 : 0.25)
   }
 
   /// Sends the coalition's commits before the proposal: replicas that reject it leave the view, and
@@ -63,14 +81,15 @@ struct InvalidProposer: Adversary {
 
   private mutating func spoilt(_ block: Block, _ context: inout AdversaryContext) -> Block? {
     let header = block.header
+    let maybeEmpty = context.draw.chance(0.5) ? block : block.with(requests: [])
     switch context.draw.integer(in: 0...9) {
-    case 0: return block.with(timestamp: header.timestamp + .seconds(3_600))
-    case 1: return block.with(previous: header.previous.madeUp)
+    case 0: return maybeEmpty.with(timestamp: header.timestamp + .seconds(3_600))
+    case 1: return maybeEmpty.with(previous: header.previous.madeUp)
     case 2: return block.with(requests: unsigned(block.requests))
     case 3: return block.with(requests: block.requests + block.requests.prefix(1))
-    case 4: return block.with(requests: [])
-    case 5: return block.with(proposer: context.others.first)
-    case 6: return block.with(epoch: header.epoch.next)
+    case 4: return maybeEmpty.with(timestamp: Timestamp(max(1, parentTime.rawValue) - 1))
+    case 5: return maybeEmpty.with(proposer: context.others.first)
+    case 6: return maybeEmpty.with(epoch: header.epoch.next)
     default:
       number += 1
       let operations =

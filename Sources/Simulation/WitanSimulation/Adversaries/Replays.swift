@@ -1,7 +1,8 @@
 import Witan
 import WitanDraw
 
-/// Replays messages that its coalition sent or received.
+/// Replays messages that its coalition sent or received, and answers a certified read with the last
+/// proof that it gave for the same rows.
 ///
 /// If requests expire soon, it also acts as a client, whose requests are valid as long as possible.
 /// It asks until one runs at the first possible sequence number, and proposes that request again at
@@ -18,6 +19,7 @@ struct Replayer: Adversary {
   private var asked: Request?
   private var number: UInt64 = 0
   private var isPlanted = false
+  private var proofs: [[UInt8]: Answer] = [:]
 
   mutating func begin(_ context: inout AdversaryContext) { context.wake(after: Self.period) }
 
@@ -26,6 +28,18 @@ struct Replayer: Adversary {
       if let old = context.draw.pick(context.coalition.heard) { context.pass(old) }
     }
     context.wake(after: Self.period)
+  }
+
+  mutating func replaceAnswer(_ answer: Answer, _ context: inout AdversaryContext) -> Answer? {
+    for case .query(let query) in context.coalition.calls where query.digest == answer.body.query {
+      defer { if answer.body.certification != nil { proofs[query.content] = answer } }
+      guard let old = proofs[query.content] else { break }
+      let body = AnswerBody(
+        client: answer.body.client, query: query.digest, outcome: old.body.outcome,
+        lineage: old.body.lineage, certification: old.body.certification)
+      return context.reseal(old, body)
+    }
+    return answer
   }
 
   /// A request sent right after a block was executed is in the next block most of the time.

@@ -91,6 +91,10 @@ struct MixedStore<Former: ReplicatedApplication>: ProofPolicy, BlockPolicy, Admi
     let rows: Rows<UInt8, [UInt8]>
     switch step.kind {
     case .read: return try state[Mixed.items[step.key]] ?? []
+    case .scan where step.key > 0 && step.number.isMultiple(of: 2):
+      rows = Mixed.items.all.after(Mixed.items.all.cursor(of: (step.key - 1, [])))
+    case .scanBack where step.number.isMultiple(of: 2):
+      rows = Mixed.items.all.reversed().after(Mixed.items.all.cursor(of: (step.key, [])))
     case .scan: rows = Mixed.items[from: step.key]
     case .scanBack: rows = Mixed.items[below: step.key].reversed()
     case .findFirst: rows = Mixed.items[where: \.first, is: step.key % 3]

@@ -53,6 +53,8 @@ struct StoreWorkload: Workload {
     case 2: return try? .ask(Script(drawing: &run.draw, isRead: true).bytes, provedAfter: block)
     case 3 where run.certified > 0: return .events(after: run.eventCursor(of: client))
     case 4: range = Mixed.items[where: \.first, is: key % 3].range
+    case 5 where run.draw.chance(0.3):
+      range = Mixed.notes.indexed(by: \.first, "first")[where: \.first, is: key % 3].range
     case 5, 6:
       // Some begin or end among the rows of others.
       range = Mixed.notes[first: owner].range
@@ -60,6 +62,8 @@ struct StoreWorkload: Workload {
       if run.draw.chance(0.2) { range.end = Mixed.notes.all.range.end }
     default: range = Mixed.items[from: key / 2, below: key + 1].range
     }
+    // A hostile reader may leave the table.
+    if run.draw.chance(0.05) { range.end = [0xFF] }
     range.isDescending = run.draw.chance(0.5)
     return .read(range, limit: run.draw.integer(in: 1...4), provedAfter: block)
   }

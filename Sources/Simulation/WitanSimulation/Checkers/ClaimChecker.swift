@@ -9,7 +9,7 @@ import Witan
 /// proposes a request with claims      a quorum of the epoch has said so
 /// accepts a block with that request   one of these two holds, and no claim is false
 /// refuses a request for good          a claim is false
-/// says that a call will never run     no request with the call can run, whoever sends it again
+/// says that a call will never run     no request with the call can run, even if it is sent again
 /// ```
 struct ClaimChecker: Checker {
   private struct Proof: Hashable {

@@ -99,6 +99,17 @@ extension Cluster {
     fabric.emit(.reports, index, .lapsed(detail))
   }
 
+  /// The time of a block may be only a little ahead of what some clock has shown.
+  mutating func checkTime(of header: BlockHeader, at index: Int) {
+    let tolerance = machines[index].host.clockTolerance
+    guard header.timestamp > max(faultPlan.latestTimeShown, genesis.timestamp) + tolerance,
+      machines.indices.allSatisfy({
+        header.timestamp > machines[$0].clock.timeOfDay(at: fabric.now) + tolerance
+      })
+    else { return }
+    fabric.emit(.reports, index, .lapsed("it validates a block from the future", kind: .invalid))
+  }
+
   /// A request that fits into no block would hold up all that follow it.
   mutating func checkWaitingRequests(at index: Int) {
     let host = machines[index].host

@@ -179,6 +179,9 @@ package struct CompletionChecker: Checker {
     case (.success, let query?) where query.content == Governance.question:
       isSupported = isSaid(to: client, byQuorum: true) { $0.outcome == client.last?.word.outcome }
     case (.success(let outcome), let query):
+      if case .certified(let since)? = query?.mode, outcome.block < since {
+        return "accepts the state after block \(outcome.block), although the read needs \(since)"
+      }
       let isProved = client.last?.hasProof == true && query?.mode != .fast
       isSupported =
         isProved

@@ -92,14 +92,6 @@ extension Cluster {
     return faulty
   }
 
-  /// The keys that faulty replicas and hostile clients sign requests with.
-  var hostileKeys: [PublicKey] {
-    let hostile = clients.filter { if case .behaviour = $0.activity { true } else { false } }
-    return corrupted.flatMap { machine in
-      attackers.coalitions[machines[machine].coalition].signers[machines[machine].id] ?? []
-    }.map(\.publicKey) + hostile.map(\.signer.publicKey)
-  }
-
   /// The misbehaviour of a machine so far.
   package func misbehaviour(of machine: Int) -> MisbehaviourCounts {
     machines[machine].misbehaviour

@@ -141,6 +141,8 @@ extension Cluster {
 
   /// Changes a machine's clock: `drift` in millionths, `step` in microseconds.
   package mutating func setClock(_ machine: Int, drift: Int64? = nil, step: Int64 = 0) {
+    faultPlan.latestTimeShown = max(
+      faultPlan.latestTimeShown, machines[machine].clock.timeOfDay(at: fabric.now))
     if let drift { machines[machine].clock.set(drift: drift, at: fabric.now) }
     machines[machine].clock.step(by: step)
   }

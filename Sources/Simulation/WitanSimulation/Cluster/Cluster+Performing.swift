@@ -266,6 +266,7 @@ extension Cluster {
     switch (question, response) {
     case (.validate(let block), .validated(_, let verdict)?):
       fabric.emit(.seam, index, .validated(block, verdict))
+      if machines[index].isHonest { checkTime(of: block.header, at: index) }
     case (_, .damaged?): break
     case (.execute(var execution), _):
       if case .executed(let result)? = response { execution = execution.completed(by: result) }

@@ -21,6 +21,8 @@ struct FaultPlan: Sendable {
   var losses: [(kinds: MessageKinds, receivers: NodeSet, cause: Int)] = []
   /// The number of frames that floods have sent.
   var floodFrames = 0
+  /// The latest time that a clock has shown before it was set.
+  var latestTimeShown: Timestamp = 0
   /// Whether no fault begins or ends any more. Only floods stop.
   var isFrozen = false
 

@@ -5,7 +5,9 @@ extension FinalPhase {
   /// Calls that a client makes at once, and the message delays that they need together.
   private struct Sample {
     let name: String
-    let delays: UInt64
+    var delays: UInt64
+    /// The number of requests that follow each other.
+    var requests: UInt64 = 1
     let calls: (inout Run) -> [ClientCall]
   }
 
@@ -29,7 +31,14 @@ extension FinalPhase {
       of: Sample(name: "a write", delays: isStore ? 5 : 6) {
         [$0.nextWrite(by: 0)].compactMap(\.self)
       })
-    guard isStore, let other = run.draw.pick(storeSamples) else { return }
+    guard isStore, var other = run.draw.pick(storeSamples) else { return }
+    // Messages about a request may overtake it. That must cost no more than the request's delay.
+    if run.draw.chance(0.5) {
+      let late = members.filter { _ in run.draw.chance(0.5) }
+      run.cluster.fabric.network.slowLinks = (run.cluster.machineCount, NodeSet(late))
+      other.delays += 2 * other.requests
+    }
+    defer { run.cluster.fabric.network.slowLinks = nil }
     try demandSpeed(of: other)
   }
 
@@ -46,7 +55,7 @@ extension FinalPhase {
     if run.cluster.parameters.requestBudget >= 16 {
       // The first call leaves at once, and the others share the next request after a short pause.
       samples.append(
-        Sample(name: "a burst of writes", delays: 12) { run in
+        Sample(name: "a burst of writes", delays: 12, requests: 2) { run in
           submit((0..<4).map { .put(key: [0xFE, $0], value: run.asked.encoded) })
         })
     }

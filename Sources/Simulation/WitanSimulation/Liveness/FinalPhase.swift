@@ -44,6 +44,7 @@ struct FinalPhase {
       try repair(run.cluster.correctMachines)
       try demandConvergence()
       try demand(within: limit) { $0.unfinishedOperation }
+      if run.certified > 0, !run.cluster.faulty.isEmpty { try demandFreshProofs() }
       // The remaining faults are the judge's own.
       milestones = run.milestones.take()
       swap(&checkers, &run.oracle.others)
@@ -124,13 +125,13 @@ struct FinalPhase {
 
   private mutating func demandConvergence() throws {
     let goal = run.oracle.state.frontier
-    try demand(within: limit, underLoad: true) { phase in
-      let followers = phase.run.cluster.followers(fedBy: NodeSet(phase.members), among: phase.core)
-      return (phase.members + followers).first {
-        phase.run.oracle.agreement.executed(by: $0) < goal
-      }
-      .map { "\(phase.run.cluster.name(of: $0)) doesn't reach block \(goal)" }
-    }
+    try demand(within: limit, underLoad: true) { $0.laggard(behind: goal) }
+  }
+
+  private func laggard(behind goal: SequenceNumber) -> String? {
+    let followers = run.cluster.followers(fedBy: NodeSet(members), among: core)
+    return (members + followers).first { run.oracle.agreement.executed(by: $0) < goal }
+      .map { "\(run.cluster.name(of: $0)) doesn't reach block \(goal)" }
   }
 
   /// What must end without further requests.
@@ -204,13 +205,15 @@ struct FinalPhase {
     let parameters = run.cluster.parameters
     let makesEmptyBlocks = parameters.certificationDelay > .zero
     let step = makesEmptyBlocks ? 1 : parameters.checkpointInterval
-    let goal = SequenceNumber(run.oracle.state.frontier.rawValue / step * step)
+    let executed = run.oracle.state.frontier
+    let goal = SequenceNumber(executed.rawValue / step * step)
     let soon = Timestamp(run.cluster.configuration.origin.time + run.cluster.now + .seconds(1))
     let alarm = run.oracle.state.reference.deadline.flatMap { $0 <= soon ? $0 : nil }
     try demand(within: limit) { phase in
       if makesEmptyBlocks, alarm != nil, alarm == phase.run.oracle.state.reference.deadline {
         return "an alarm doesn't run"
       }
+      if let text = phase.laggard(behind: executed) { return text }
       return phase.members.first {
         max(phase.run.cluster.replica(at: $0).stableSequence, phase.run.cluster.genesis.firstHeight)
           < goal
@@ -225,6 +228,21 @@ struct FinalPhase {
       busy.removeAll { !phase.run.cluster.machines[$0.node].host.busyResources.contains($0.name) }
       return busy.first.map { "\(phase.run.cluster.name(of: $0.node)) doesn't reset \($0.name)" }
     }
+  }
+
+  /// Gives faulty members proofs that they can repeat when a client needs a later state. Each read
+  /// asks one member first, and the next while its block has no certificate.
+  private mutating func demandFreshProofs() throws {
+    guard run.cluster.parameters.certificationDelay > .zero, run.draw.chance(0.25),
+      let rows = run.workload.publicRows(of: 0, in: run)
+    else { return }
+    let complaint = "client 0 can't read what is certified"
+    let reads = run.cluster.machines.indices.map { _ in ClientCall.read(rows, provedAfter: 1) }
+    _ = try time(of: Array(reads.prefix(8)), within: limit, complaint)
+    writes[0] = nil
+    try demand(within: limit) { $0.isServed(0) ? nil : "client 0 isn't served" }
+    let read = ClientCall.read(rows, provedAfter: run.oracle.state.frontier)
+    _ = try time(of: [read], within: limit, complaint)
   }
 
   private mutating func demandCertifiedReads() throws {

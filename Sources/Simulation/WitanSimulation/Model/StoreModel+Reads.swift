@@ -9,6 +9,7 @@ extension StoreModel {
     }
     switch call.reading {
     case .rows(let range, let limit)?:
+      guard range.end.first == range.start.first else { return result == .aborted(.malformed) }
       guard Self.allows(reader, toRead: range.start, range.end) else {
         return result == .aborted(.forbidden)
       }

@@ -65,8 +65,9 @@ struct StoreModel: Sendable {
     if !block.rawValue.isMultiple(of: 3) {
       freely { try $0.write(Mixed.lastBlock.key, CBOR.encode($0.block.rawValue)) }
     }
+    let isAnyDue = data.alarms.contains { $0.time <= now }
     retryFailedAlarms()
-    runDueAlarms()
+    if isAnyDue { runDueAlarms() }
     var ran: [(results: [CallResult], cost: Int)] = []
     for request in execution.requests + execution.waiting {
       guard ran.reduce(0, { $0 + $1.cost }) < parameters.blockBudget else {

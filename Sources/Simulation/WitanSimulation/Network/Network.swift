@@ -57,6 +57,8 @@ struct Network: Sendable {
   private(set) var clogs: [Clog] = []
   /// The nodes whose links have the median latency, and no fault.
   private var favoured: NodeSet = []
+  /// Links between those nodes that take three times as long.
+  var slowLinks: (sender: Int, receivers: NodeSet)?
   private let dice: Dice
   /// The number of messages sent by each node.
   private var sent: [UInt64]
@@ -171,7 +173,10 @@ struct Network: Sendable {
   private mutating func fateInTrouble(
     of message: Dice, _ from: Int, _ to: Int, bytes: Int, at now: Micros
   ) -> Fate {
-    if isFavoured(from, to) { return Fate(arrival: now + Micros(self.lane.latency.median)) }
+    if isFavoured(from, to) {
+      let isSlow = slowLinks.map { $0.sender == from && $0.receivers.contains(to) } ?? false
+      return Fate(arrival: now + Micros(self.lane.latency.median) * (isSlow ? 3 : 1))
+    }
     if isCut(from: from, to: to) { return Fate() }
     if let clog = clogs.firstIndex(where: { $0.holds(from, to) }) { return Fate(clog: clog) }
     let lane = rules.last { $0.senders.contains(from) && $0.receivers.contains(to) }?.lane ?? lane

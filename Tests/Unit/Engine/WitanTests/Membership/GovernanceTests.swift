@@ -167,6 +167,9 @@ private struct GovernanceTests {
   @Test mutating func `the application can't give a follower's ID to another key`() throws {
     _ = approve(.addFollower(4, key: Self.key(9)))
     try governance.choose((0..<6).map(Self.member), at: 1)
-    #expect(governance.nextMembers.map(\.id) == [0, 1, 2, 3, 5])
+    #expect(governance.awaited.map(\.id) == [4] && governance.plannedEnd == 0)
+    _ = approve(.remove(4))
+    try governance.choose((0..<6).map(Self.member), at: 2)
+    #expect(governance.nextMembers.count == 6 && governance.plannedEnd > 0)
   }
 }

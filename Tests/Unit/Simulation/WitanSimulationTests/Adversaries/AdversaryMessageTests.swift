@@ -125,17 +125,18 @@ struct AdversaryMessageTests {
     let block = Block(
       height: 4, previous: .zero, proposer: 1, timestamp: 1, epoch: 0, requests: [])
     let proposal = try #require(context.seal(.prePrepare, block, sequence: 4))
-    proposer.send(.prePrepare(proposal), to: .all, &context)
-    let messages = Self.messages(context)
-    guard case .prePrepare(let lie)? = messages.last else {
-      Issue.record("nothing was proposed")
-      return
+    // It lets some valid blocks pass.
+    for _ in 0..<100 where !Self.messages(context).contains(where: { $0.kind == .commit }) {
+      proposer.send(.prePrepare(proposal), to: .all, &context)
     }
+    let messages = Self.messages(context)
+    let lie = try #require(messages.last?.signed?.statement)
+    #expect(lie.kind == .prePrepare)
     let votes = messages.compactMap { message -> SignedStatement? in
       if case .commit(let vote) = message { vote } else { nil }
     }
     #expect(votes.map(\.signer) == [1, 3])
-    let vote = Statement(.commit, epoch: 0, sequence: 4, digest: lie.body.digest)
+    let vote = Statement(.commit, epoch: 0, sequence: 4, digest: lie.digest)
     #expect(votes.allSatisfy { $0.statement == vote })
   }
 

@@ -217,7 +217,7 @@ struct StateTests {
     let other = [CallResult(RowList())]
     #expect(found { CallOutcome($0, in: $1) } == [])
     #expect(found { CallOutcome(other, in: $1) } == [.state])
-    #expect(found { answer, _ in CallOutcome(answer, in: 3) } == [.state])
+    #expect(found { answer, _ in CallOutcome(answer, in: 3) } == [.state, .completion])
     #expect(found { CallOutcome($0, in: $1.next) } == [.state])
   }
 
