@@ -5,6 +5,7 @@ extension Engine {
     guard let pending = sessions.governance.pending else { return readiness = nil }
     let awaited = sessions.governance.awaited.first { $0.id == replica.id }
     guard let signer = replica.keyring.all.last(where: { $0.publicKey == awaited?.key }),
+      sessions.governance.clashingLearners.isEmpty,
       !replica.hasLostVotes, !replica.lacksState, !replica.isBehind,
       pending.parameters.missingSupport(ofRevision: replica.revision) == nil,
       (revisions + [Int(replica.parameters.revision)]).contains(Int(pending.parameters.revision))

@@ -120,7 +120,7 @@ public struct Governance: Hashable, Codable, Sendable {
   /// The application's newcomers that have a follower's ID and another key. They count as absent.
   /// If they joined, anyone with a stake could end that follower's feed. If they were left out, the
   /// others might not keep the fault bound.
-  private var clashingLearners: [Member] {
+  var clashingLearners: [Member] {
     guard isChoicePending else { return [] }
     return learners.filter { new in followers.contains { $0.id == new.id && $0.key != new.key } }
   }

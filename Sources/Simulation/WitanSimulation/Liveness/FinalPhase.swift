@@ -149,7 +149,9 @@ struct FinalPhase {
       {
         return "\(id) doesn't vote again"
       }
-      if run.cluster.isFit(node), governance.awaited.contains(where: { $0.id == id }) {
+      if run.cluster.isFit(node), let awaited = governance.awaited.first(where: { $0.id == id }),
+        !governance.followers.contains(where: { $0.id == id && $0.key != awaited.key })
+      {
         return "\(id) doesn't report that it is ready"
       }
     }
