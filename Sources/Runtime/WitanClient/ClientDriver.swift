@@ -42,14 +42,25 @@ final class ClientDriver: @unchecked Sendable {
   }
 
   func handle(_ event: ClientEngine.Event) {
+    engine.isHeldBack = link.window.isFull
     engine.handle(event, at: SystemClock.now)
     performActions()
+    while let next = link.window.next() { link.drivers[next]?.resume() }
   }
+
+  private func resume() {
+    engine.isHeldBack = false
+    engine.handle(.alarm, at: SystemClock.now)
+    performActions()
+  }
+
+  var hasCalls: Bool { !callers.isEmpty }
 
   private func performActions() {
     let open = callers.count
     if let error = secret.takeError() { endAllCalls(with: error) }
     while let action = engine.next() { perform(action) }
+    link.window.update(key, with: engine)
     if callers.count < open { link.share(engine.session.light) }
     // An early alarm finds nothing to do, and is set again.
     guard let due = engine.alarmMicros, due < alarm?.due ?? Micros(.max) else { return }

@@ -22,6 +22,7 @@ final class ClientLink: @unchecked Sendable {
   var drivers: [PublicKey: ClientDriver] = [:]
   /// The latest members that any of the clients has verified.
   private(set) var members: Membership
+  var window = SendWindow<PublicKey>()
   private var light: LightClient
   private let connections: Connections
   private let replicas: MemberConnections
@@ -71,6 +72,9 @@ final class ClientLink: @unchecked Sendable {
     replicas.lineage = (
       { [unowned self] in lineageQuery }, { [unowned self] in receive(lineage: $0) }
     )
+    replicas.isNeeded = { [unowned self] in
+      !inquiries.isEmpty || !relays.isEmpty || drivers.values.contains(where: \.hasCalls)
+    }
     replicas.start { [unowned self] event in
       switch event {
       case .frame(let frame, .replica(let id)): receive(frame, from: id)

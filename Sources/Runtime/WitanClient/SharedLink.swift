@@ -34,7 +34,7 @@ package final class SharedLink: Sendable {
 
   /// Takes a frame from a ``FrameCarrier``, unless too many of that replica wait.
   package func receive(_ frame: [UInt8], from replica: ReplicaID) {
-    let size = frame.count + InboxRoom.overhead
+    let size = frame.count + AdmissionLimits.frameOverhead
     let hasRoom = waitingBytes.withLock { bytes in
       guard bytes[replica, default: 0] + size <= 4 * Bounds.queryBytes else { return false }
       bytes[replica, default: 0] += size

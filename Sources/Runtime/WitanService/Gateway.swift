@@ -44,6 +44,7 @@ public final class Gateway<App: ReplicatedApplication>: Sendable {
       guard (try? await Task.sleep(for: .milliseconds(20))) != nil else { return }
     }
     let server = try Service(offer(), http).start()
+    node.countInMemoryBound(http: http.connections, carryingRequests: true)
     bound.withLock { $0 = server.address }
     defer { withExtendedLifetime(server) { bound.withLock { $0 = nil } } }
     node.configuration.log(.notice, "serves its public gateway at http://\(server.address)")
@@ -65,7 +66,8 @@ public final class Gateway<App: ReplicatedApplication>: Sendable {
       Service.Route("POST", "/rows", bodyLimit: 4_096) { [self] call in
         try inTurn(call) { try prove(call) }
       },
-      Service.Route("POST", "/requests", bodyLimit: 1 << 20) { [self] call in
+      Service.Route("POST", "/requests", bodyLimit: self.node.status.requestByteLimit) {
+        [self] call in
         try inTurn(call) { try submit(call, through: relay) }
       },
     ]

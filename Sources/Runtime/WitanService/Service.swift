@@ -20,12 +20,12 @@ package final class Service: Sendable {
     let path: String
     let cost: RPCMethod.Cost
     let needsToken: Bool
-    let bodyLimit: Int
+    let bodyLimit: @Sendable () -> Int
     let handler: @Sendable (HTTPRequest) throws -> HTTPResponse
 
     package init(
       _ method: String, _ path: String, cost: RPCMethod.Cost = .medium, needsToken: Bool = false,
-      bodyLimit: Int = 0,
+      bodyLimit: @autoclosure @escaping @Sendable () -> Int = 0,
       _ handler: @escaping @Sendable (HTTPRequest) throws -> HTTPResponse
     ) {
       self.method = method
@@ -52,7 +52,6 @@ package final class Service: Sendable {
   private let configuration: ServiceConfiguration
   private let offer: Offer
   private let methods: [String: RPCMethod]
-  private let rpc = JSONRPC()
   private let allowances = Mutex<[UInt64: Allowance]>([:])
 
   /// Large requests and answers, and slow calls, use the rate, too.
@@ -94,7 +93,8 @@ package final class Service: Sendable {
       throw .text("pages of other sites can't call this service; see --cors", status: 403)
     }
     let route = route(of: request)
-    let size = min(request.length, rpc.bodyLimit)
+    let limit = route?.bodyLimit() ?? (offer.isPublic ? 0 : rpc(for: request).bodyLimit)
+    let size = min(request.length, limit, JSONRPC().bodyLimit)
     // Other clients at a proxy's address must not make the node look dead.
     guard
       route?.cost == .low
@@ -105,11 +105,19 @@ package final class Service: Sendable {
     if let route, route.needsToken, let objection = objection(to: request) {
       throw shared(.text(objection, status: 401).with("WWW-Authenticate", "Bearer"), request)
     }
-    let limit = route?.bodyLimit ?? (offer.isPublic ? 0 : rpc.bodyLimit)
     guard request.length <= limit else {
       throw shared(.text("the body may have \(Human.bytes(limit)) at most", status: 413), request)
     }
     return limit
+  }
+
+  /// Parsed JSON takes twenty times the memory of its text, so only the operator may send much.
+  private func rpc(for request: HTTPRequest) -> JSONRPC {
+    var rpc = JSONRPC()
+    guard objection(to: request) != nil else { return rpc }
+    rpc.bodyLimit = 4 << 10
+    rpc.answerLimit = 64 << 10
+    return rpc
   }
 
   /// Whether a page of another site sent the request. Browsers name no origin for images and links.
@@ -223,7 +231,7 @@ package final class Service: Sendable {
   private func answer(_ request: HTTPRequest) -> HTTPResponse {
     // A body in chunks hasn't announced its size.
     if request.length == 0 { charge(request.body.count / Self.bytesPerPoint, to: request) }
-    let answer = rpc.answer(request.body) { (call) throws(RPCFailure) in
+    let answer = rpc(for: request).answer(request.body) { (call) throws(RPCFailure) in
       let method = methods[call.method]
       guard spend((method?.cost ?? .medium).rawValue, of: request) else { throw .overRate }
       guard let method else {

@@ -9,54 +9,26 @@ struct HonestClient: Sendable {
     case write, row, range, proof, events
   }
 
-  /// The calls of one kind that have succeeded.
-  struct Measurement: CustomStringConvertible {
-    let count: Int
-    let total: Micros
-    let median: Micros
-    let longest: Micros
-
-    var description: String { "\(count) calls of \(median), at most \(longest)" }
-
-    /// The throughput of a client that makes only such calls.
-    var perSecond: Double { 1e6 * Double(count) / Double(total.rawValue) }
-  }
-
   let client: ApplicationClient<KeyValueStore>
   private static let row: [UInt8] = Array("honest".utf8)
 
   init(of network: ProcessCluster, key: Ed25519.SecretKey) throws {
     client = try ApplicationClient(
-      genesis: network.folder.genesis, peers: network.folder.addresses, key: key,
-      timeout: .seconds(30))
+      genesis: network.folder.genesis, peers: network.folder.addresses, key: key)
   }
 
-  /// Makes these kinds of call in turn for a while. Throws if one fails.
-  func measure(_ calls: [Call], for span: Micros) async throws -> [Call: Measurement] {
+  /// Makes all kinds of call in turn, and returns the latencies of each kind. Throws if one fails.
+  func measure(for span: Micros) async throws -> [[Micros]] {
     let end = SystemClock.uptime + span
-    var times: [Call: [Micros]] = [:]
+    var times: [[Micros]] = Call.allCases.map { _ in [] }
     repeat {
-      for call in calls {
+      for (index, call) in Call.allCases.enumerated() {
         let began = SystemClock.uptime
         try await perform(call)
-        times[call, default: []].append(SystemClock.uptime - began)
+        times[index].append(SystemClock.uptime - began)
       }
     } while SystemClock.uptime < end
-    return times.mapValues { times in
-      Measurement(
-        count: times.count, total: times.reduce(0, +), median: times.sorted()[times.count / 2],
-        longest: times.max() ?? 0)
-    }
-  }
-
-  /// The number of writes that many concurrent tasks get through.
-  func bulkWrites(for span: Micros) async throws -> Int {
-    try await withThrowingTaskGroup(of: Int.self) { group in
-      for _ in 0..<512 {
-        group.addTask { try await measure([.write], for: span)[.write]?.count ?? 0 }
-      }
-      return try await group.reduce(0, +)
-    }
+    return times
   }
 
   func perform(_ call: Call) async throws {

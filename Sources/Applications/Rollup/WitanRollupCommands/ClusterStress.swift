@@ -158,8 +158,12 @@ final class ClusterStress {
         amount, to: receiver, nonce: nonce, by: signer, chain: chain)
       batches[Int(signer.publicKey.bytes[0]) % batches.count].append(.hex(transaction.encoded))
     }
-    for (validator, batch) in zip(validators, batches) where !batch.isEmpty {
-      _ = try validator.call("rollup_sendTransactions", [.array(batch)])
+    for (validator, batch) in zip(validators, batches) {
+      // A call without a token has room for a dozen.
+      for start in stride(from: 0, to: batch.count, by: 12) {
+        let part = Array(batch[start...].prefix(12))
+        _ = try validator.call("rollup_sendTransactions", [.array(part)])
+      }
     }
   }
 

@@ -195,7 +195,7 @@ public struct Deployment: Sendable {
 
   // MARK: Admission
 
-  func makeQueue() -> any RequestQueue { revisions[0].admission?.makeQueue() ?? ClientTurns() }
+  func makeQueue() -> any RequestQueue { revisions[0].admission?.makeQueue() ?? FairRequestQueue() }
 
   /// Whether a replica accepts a request from a client, apart from its claims.
   public func admits(_ request: Request) -> Bool {

@@ -51,8 +51,8 @@ public protocol AdmissionPolicy: ReplicatedApplication {
   /// or the timestamp.
   func validate(_ block: Block, in state: Snapshot) throws -> Verdict
 
-  /// An empty queue for admitted requests, such as ``ClientTurns``. A node uses that of its latest
-  /// revision.
+  /// An empty queue for admitted requests, such as ``FairRequestQueue``. A node uses that of its
+  /// latest revision.
   func makeQueue() -> any RequestQueue
 }
 

@@ -8,7 +8,7 @@
 /// ```
 ///
 /// Blocks come before offered requests, because a vote waits for them. The senders of offers take
-/// turns by the time that their claims have taken, and each sender's clients with one claim each.
+/// turns by the time that their claims have taken, and each sender's requests with one claim each.
 /// So a flood under any number of keys gets no more of the solver than another machine that has
 /// claims.
 struct ClaimScheduler: Sendable {
@@ -18,12 +18,13 @@ struct ClaimScheduler: Sendable {
   private struct Waiting: Sendable {
     let question: Question
     /// Nil for a block.
-    let sender: WorkAccount.Owner?
+    let sender: Sender?
     /// The rulings so far. Unlike the caches, they include those that depend on the moment.
     var rulings = Rulings()
     /// The claims without a ruling, and those of them that no run has begun with.
     var open: Set<Digest> = []
     var unstarted: ArraySlice<Item> = []
+    var ticket: FairQueue<Sender?, Digest>.Ticket?
   }
 
   static let cacheLimit = 16_384
@@ -44,7 +45,8 @@ struct ClaimScheduler: Sendable {
   /// By the digest of the request or block.
   private var waiting: [Digest: Waiting] = [:]
   private var blocks: [Digest] = []
-  private var offers = ClientTurns()
+  /// The cost is in milliseconds: a solver that was stopped has counted nothing.
+  private var offers = FairQueue<Sender?, Digest>()
   /// Claims that nothing waits for.
   private var spare: ArraySlice<Item> = []
   /// The requests and blocks that have all their rulings.
@@ -60,7 +62,7 @@ struct ClaimScheduler: Sendable {
   /// The rulings on the claims of an offer or a block. If some are unknown, returns nil, and
   /// `nextQuestion` returns the question once they are judged.
   mutating func rulings(
-    on claims: [any Provable], for question: Question, of sender: WorkAccount.Owner? = nil
+    on claims: [any Provable], for question: Question, of sender: Sender? = nil
   ) -> Rulings? {
     guard let subject = question.subject, waiting[subject]?.open.isEmpty ?? true else { return nil }
     var entry = waiting.removeValue(forKey: subject) ?? Waiting(question: question, sender: sender)
@@ -74,22 +76,24 @@ struct ClaimScheduler: Sendable {
       }
     }
     guard !entry.open.isEmpty else { return entry.rulings }
+    if question.offered == nil { blocks.append(subject) } else { queue(&entry) }
     waiting[subject] = entry
-    if question.offered == nil { blocks.append(subject) } else { queue(entry) }
     return nil
   }
 
   /// Lets an offer's next claim wait for its turn.
-  private mutating func queue(_ entry: Waiting) {
+  private mutating func queue(_ entry: inout Waiting) {
     guard let request = entry.question.offered else { return }
-    offers.append(request, from: entry.sender ?? .machine(0))
+    if let earlier = entry.ticket { offers.remove(earlier) }
+    entry.ticket = offers.append(request.digest, of: entry.sender)
   }
 
   /// Drops the questions about these requests or blocks. Runs in progress still fill the caches.
   mutating func withdraw(_ subjects: [Digest]) {
     guard !waiting.isEmpty else { return }
-    for subject in subjects { waiting[subject] = nil }
-    offers.remove(subjects)
+    for subject in subjects {
+      if let ticket = waiting.removeValue(forKey: subject)?.ticket { offers.remove(ticket) }
+    }
     blocks.removeAll { waiting[$0] == nil }
   }
 
@@ -132,7 +136,7 @@ struct ClaimScheduler: Sendable {
       }
       blocks.removeFirst()
     }
-    while let request = offers.next(count: 1, bytes: .max).first {
+    while let request = offers.next() {
       if let item = waiting[request]?.unstarted.popFirst() { return run(item, for: request) }
     }
     return spare.popFirst().map { run($0, for: nil) }
@@ -151,8 +155,9 @@ struct ClaimScheduler: Sendable {
       if wasQuick || !run.isUrgent { quick.add(ruling, for: run.digest) }
     }
     record(ruling, of: run)
-    // A millisecond counts about as much as a turn.
-    if let sender = run.sender { offers.charge(Int(min(time, .minutes(1)).rawValue), to: sender) }
+    if let sender = run.sender {
+      offers.charge(Int(min(time, .minutes(1)).rawValue / 1_000), to: sender)
+    }
   }
 
   private func cached(_ digest: Digest, isUrgent: Bool) -> Ruling? {
@@ -169,7 +174,7 @@ struct ClaimScheduler: Sendable {
     if entry.open.isEmpty {
       if wasOpen { complete.append(subject) }
     } else {
-      queue(entry)
+      queue(&entry)
     }
   }
 }

@@ -51,6 +51,7 @@ extension Engine {
       add(.act(.send(.proved(own), to: nil)))
     }
     mempool[proofsOf: digest] = proofs
+    refuseAsBusy(mempool.shed(afterJudging: digest, at: now.uptime))
     admitIfEndorsed(digest)
   }
 
@@ -59,7 +60,7 @@ extension Engine {
     max(Micros(replica.parameters.turn), (time + replica.viewTimeout) * 4)
   }
 
-  mutating func receive(proved proof: SignedStatement, from sender: WorkAccount.Owner?) {
+  mutating func receive(proved proof: SignedStatement, from sender: Sender?) {
     guard proof.statement.epoch == replica.epoch else { return }
     let digest = proof.statement.digest
     if mempool[digest] != nil {
@@ -165,9 +166,7 @@ extension Engine {
     withdraw(requests.map(\.digest))
     // A request beyond a lowered limit would fit into no block, and hold up all that follow it.
     for request in requests where request.footprint <= replica.parameters.requestByteLimit {
-      let sender = earlier.sender(of: request.digest)?.owner
-      let isKept = try? mempool.add(request, from: sender, at: now.uptime)
-      if isKept == true { ask(.offer(request)) }
+      offer(request, from: earlier.sender(of: request.digest))
     }
   }
 }

@@ -7,8 +7,8 @@ public struct SolverRun: Sendable {
   let digest: Digest
   /// The request or block that waits for the ruling.
   let subject: Digest?
-  /// The account that pays for an offered request's claim.
-  let sender: WorkAccount.Owner?
+  /// The sender that pays for an offered request's claim.
+  let sender: Sender?
   var began: Micros = 0
 
   /// The event that reports the ruling. `wasQuick` tells whether the shorter time would have been

@@ -7,6 +7,7 @@ struct CallQueue: Sendable {
     let operations: [[UInt8]]
     /// A transaction of several operations, or a command with claims, needs a request of its own.
     var isAlone: Bool
+    let timeout: Micros?
   }
 
   /// Cancelled calls stay here until it is their turn.
@@ -21,18 +22,30 @@ struct CallQueue: Sendable {
   /// times.
   private var limit = Bounds.operations - 1
 
+  /// The size up to which calls share a request: the ``SendWindow`` of a single key.
+  private var room = Bounds.blockBytes
+
+  /// The time that the quickest request has taken, and the latest small one.
+  private var latency = (least: Micros(.max), lately: Micros(.max))
+
   /// After a reply, the number of calls that the next request waits for, and until when.
   private(set) var pause: (awaited: Int, until: Micros)?
 
+  /// The size of the present request.
+  private(set) var bytesInFlight = 0
+
   var count: Int { open.count }
+  var sentTags: some Collection<UInt64> { sent.lazy.map(\.tag) }
 
   /// Whether there is a request, but no call waits for it any more.
   var isAbandoned: Bool { !sent.isEmpty && !sent.contains { open.contains($0.tag) } }
 
-  mutating func add(_ operations: [[UInt8]], tag: UInt64, isAlone: Bool = false) {
+  mutating func add(
+    _ operations: [[UInt8]], tag: UInt64, isAlone: Bool = false, timeout: Micros? = nil
+  ) {
     // The session refuses a request with an empty operation.
     let canShare = !isAlone && operations.count == 1 && !operations[0].isEmpty
-    waiting.append(Call(tag: tag, operations: operations, isAlone: !canShare))
+    waiting.append(Call(tag: tag, operations: operations, isAlone: !canShare, timeout: timeout))
     open.insert(tag)
   }
 
@@ -46,10 +59,11 @@ struct CallQueue: Sendable {
   /// The operations of the next request, which calls share up to a size. Nil if the calls should
   /// wait.
   mutating func nextRequest(byteLimit: Int, at now: Micros) -> [[UInt8]]? {
-    if let pause, open.count < pause.awaited, now < pause.until { return nil }
+    if let pause, open.count < min(pause.awaited, limit), now < pause.until { return nil }
     pause = nil
     guard sent.isEmpty else { return nil }
     sentAt = now
+    let byteLimit = min(byteLimit, room)
     var size = Request.footprint(of: [Request.separateCalls])
     while let call = waiting.first {
       if open.contains(call.tag) {
@@ -58,6 +72,7 @@ struct CallQueue: Sendable {
           guard !first.isAlone, !call.isAlone, size <= byteLimit, sent.count < limit else { break }
         }
         sent.append(call)
+        bytesInFlight = size
       }
       waiting.removeFirst()
     }
@@ -68,10 +83,13 @@ struct CallQueue: Sendable {
   /// Ends the present request, and returns its open calls with their results: none if it has no
   /// valid reply. Calls beyond the end of the reply weren't executed, and are sent again: alone, if
   /// it is the first.
-  mutating func finish(reply: [UInt8]?, at now: Micros) -> [(
+  mutating func finish(reply: [UInt8]?, wasRepeated: Bool = false, at now: Micros) -> [(
     tag: UInt64, results: ArraySlice<CallResult>
   )] {
     var calls = exchange(&sent, with: [])
+    let least = AdmissionLimits.smallRequestBytes
+    room = wasRepeated ? max(least, bytesInFlight / 2) : min(room + least, Bounds.blockBytes)
+    bytesInFlight = 0
     // Callers often call again at once. Without a pause, the first would get a request of its own,
     // and delay the others. A busy machine needs longer for both the request and its callers.
     pause = (open.count, now + max(.milliseconds(1), min((now - sentAt) / 4, .milliseconds(100))))
@@ -82,11 +100,27 @@ struct CallQueue: Sendable {
       ended = zip(calls, results.indices).map { ($0.tag, results[$1...$1]) }
     }
     if ended.count < calls.count { waiting = calls[ended.count...] + waiting }
+    let earlier = limit
     limit = min(Bounds.operations - 1, 2 * (ended.count < calls.count ? ended.count + 4 : limit))
     // Calls beyond the end of a reply would be sent twice.
     if let size = reply?.count, calls.count > 1, ended.count > 1 {
       limit = min(limit, max(8, ended.count * (Bounds.replyBytes / 16 * 15) / max(1, size)))
     }
+    if calls.first?.timeout != nil {
+      limit = min(limit, timelyCount(after: calls.count, in: now - sentAt, limit: earlier))
+    }
     return ended.filter { open.remove($0.tag) != nil }
+  }
+
+  /// The number of calls that a request should have. Under overload each would be longer than the
+  /// last, until none ends in time, and other clients can't overtake a part of one.
+  private mutating func timelyCount(after count: Int, in span: Micros, limit: Int) -> Int {
+    // Smaller requests wouldn't save the time that even the smallest take.
+    latency.least = min(latency.least, span)
+    latency.lately = count <= 2 ? span : min(latency.lately, span)
+    let unavoidable = max(latency.least, min(latency.lately, AdmissionLimits.longWait))
+    let target = max(AdmissionLimits.requestTime, unavoidable * 2)
+    let possible = Int(clamping: (target * UInt64(count)).rawValue / max(1, span.rawValue))
+    return max(span > AdmissionLimits.requestTime ? 2 : limit, possible)
   }
 }

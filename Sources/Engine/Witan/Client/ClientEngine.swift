@@ -42,6 +42,8 @@ public struct ClientEngine: Sendable {
   private struct OpenCall: Sendable {
     let call: ClientCall
     let began: Micros
+    let timeout: Micros?
+    var isLate = false
     /// Nil unless the call is a read.
     var strategy: ReadStrategy?
     /// The session's tag for an attempt that the call shares with no other.
@@ -52,9 +54,6 @@ public struct ClientEngine: Sendable {
   /// ones.
   private static let requestTag: UInt64 = 1
   private static let rowsTag: UInt64 = 2
-  /// A connected replica loses a request only under overload, and an earlier repetition would add
-  /// to that.
-  package static let patience = Micros.seconds(2)
 
   package private(set) var session: ClientSession
   private let sharesRequests: Bool
@@ -69,11 +68,14 @@ public struct ClientEngine: Sendable {
   private var lastQuery = Self.rowsTag
   /// The latest certified state that was read. Later reads don't go back behind it.
   private var certified: SequenceNumber = 0
-  /// The present request, and when it went to the replicas that have neither replied nor
-  /// disconnected since.
-  private var inTransit: (request: Digest, since: [ReplicaID: Micros]) = (.zero, [:])
+  private var deliveries = Deliveries()
+  /// Whether new requests must wait, because other clients have filled the same connections. Handle
+  /// `.alarm` when that ends.
+  package var isHeldBack = false
 
   private var timeouts = Deadlines()
+  /// The times after which a command's result would probably come too late.
+  private var lastChances = Deadlines()
   private var pauses = Deadlines()
   private var timers: [(timer: ClientSession.Timer, due: Micros)] = []
 
@@ -105,6 +107,8 @@ public struct ClientEngine: Sendable {
   /// The number of calls in progress.
   public var unfinished: Int { calls.count }
 
+  package var bytesInFlight: Int { requests.bytesInFlight }
+  package var needsRoom: Bool { requests.count > 0 && requests.bytesInFlight == 0 }
   package var tags: [UInt64] { calls.keys.sorted() }
 
   /// The uptime at which `.alarm` is due, or nil.
@@ -114,7 +118,9 @@ public struct ClientEngine: Sendable {
     var first = timeouts.first
     func consider(_ time: Micros?) { if let time, time < first ?? Micros(.max) { first = time } }
     consider(pauses.first)
-    if requests.count > 0 { consider(requests.pause?.until) }
+    consider(lastChances.first)
+    consider(deliveries.retry)
+    if requests.count > 0, !isHeldBack { consider(requests.pause?.until) }
     if rows.count > 0 { consider(rows.pause?.until) }
     for (_, due) in timers { consider(due) }
     return first
@@ -129,10 +135,10 @@ public struct ClientEngine: Sendable {
     case .call(let call, let tag, let timeout): begin(call, tag: tag, timeout: timeout)
     case .cancel(let tag): cancel(tag)
     case .reply(let reply):
-      if reply.body.request == inTransit.request { inTransit.since[reply.signer] = nil }
+      deliveries.record(reply, at: now.uptime)
       feed(.reply(reply))
     case .answer(let answer): feed(.answer(answer))
-    case .disconnected(let replica): inTransit.since[replica] = nil
+    case .disconnected(let replica): deliveries.recordLoss(at: replica)
     case .alarm: fireTimers()
     }
     sendShared()
@@ -157,9 +163,29 @@ public struct ClientEngine: Sendable {
   private mutating func fireTimers() {
     while let tag = timeouts.takeDue(at: now.uptime) { cancel(tag) }
     while let tag = pauses.takeDue(at: now.uptime) { makeNextAttempt(tag) }
+    while let tag = lastChances.takeDue(at: now.uptime) {
+      if requests.sentTags.contains(tag) { calls[tag]?.isLate = true } else { cancel(tag) }
+    }
+    repeatRefusedRequest()
     let due = timers.filter { $0.due <= now.uptime }
     timers.removeAll { [now] in $0.due <= now.uptime }
     for (timer, _) in due { feed(.timer(timer)) }
+  }
+
+  /// A signed request can't be divided. Once it is too late for one of its calls, it gives way to
+  /// the later calls, or an overloaded network would work mostly for callers that have left.
+  private mutating func repeatRefusedRequest() {
+    let busy = deliveries.takeRetries(at: now.uptime)
+    guard !busy.isEmpty, let request = deliveries.request else { return }
+    let open = requests.sentTags.compactMap { calls[$0] }
+    if members.quorum.isReached(by: members.power(of: busy)), open.contains(where: \.isLate),
+      open.allSatisfy({ $0.timeout != nil })
+    {
+      for tag in requests.sentTags { cancel(tag) }
+    } else {
+      let others = members.members.map(\.id).filter { !busy.contains($0) }
+      actions.append(.broadcast(.request(request), except: others))
+    }
   }
 
   // MARK: Calls
@@ -167,10 +193,16 @@ public struct ClientEngine: Sendable {
   private mutating func begin(_ call: ClientCall, tag: UInt64, timeout: Duration?) {
     precondition(calls[tag] == nil, "another call has the tag \(tag)")
     calls[tag] = OpenCall(
-      call: call, began: now.uptime, strategy: call.isRead ? ReadStrategy(call) : nil)
-    if let timeout { timeouts.add(tag, at: now.uptime + Micros(timeout)) }
+      call: call, began: now.uptime, timeout: timeout.map { Micros($0) },
+      strategy: call.isRead ? ReadStrategy(call) : nil)
+    if let span = calls[tag]?.timeout {
+      timeouts.add(tag, at: now.uptime + span)
+      let needed = min(span / 2, AdmissionLimits.leastTimeLeft)
+      if !call.isRead { lastChances.add(tag, at: now.uptime + span - needed) }
+    }
     switch call.kind {
-    case .commands(let commands): requests.add(commands, tag: tag, isAlone: call.needsReceipt)
+    case .commands(let commands):
+      requests.add(commands, tag: tag, isAlone: call.needsReceipt, timeout: calls[tag]?.timeout)
     case .approval(let change): requests.add([change.operation], tag: tag, isAlone: true)
     case .row, .read, .events, .governance: makeNextAttempt(tag)
     }
@@ -182,8 +214,9 @@ public struct ClientEngine: Sendable {
     // A request that still waits for its probe is never signed, once all its calls have ended.
     if case .probing = session.phase, requests.isAbandoned { mayRun = false }
     _ = rows.cancel(tag)
+    let unknown: ClientFailure = session.isCongested ? .busy : .unknown
     end(
-      tag, .failure(open.call.isRead ? .unanswered(nil) : mayRun ? .unknown : .notSent(.abandoned)))
+      tag, .failure(open.call.isRead ? .unanswered(nil) : mayRun ? unknown : .notSent(.abandoned)))
     if let query = open.query { feed(.abandon(tag: query)) }
     if requests.isAbandoned { feed(.abandon(tag: Self.requestTag)) }
     if rows.isAbandoned { feed(.abandon(tag: Self.rowsTag)) }
@@ -193,6 +226,7 @@ public struct ClientEngine: Sendable {
     calls[tag] = nil
     timeouts.remove(tag)
     pauses.remove(tag)
+    lastChances.remove(tag)
     actions.append(.finished(tag: tag, result))
   }
 
@@ -202,7 +236,7 @@ public struct ClientEngine: Sendable {
       feed(.read(tag: Self.rowsTag, question: Reading.question(for: operations), .fast()))
     }
     let limit = sharesRequests ? Int(session.parameters.requestByteLimit) : 0
-    while let operations = requests.nextRequest(byteLimit: limit, at: now.uptime) {
+    while !isHeldBack, let operations = requests.nextRequest(byteLimit: limit, at: now.uptime) {
       // Another client may have used this key since the last request.
       session.skipNumbers(below: now.timeOfDay.rawValue)
       feed(.submit(tag: Self.requestTag, operations: operations))
@@ -274,14 +308,18 @@ public struct ClientEngine: Sendable {
   private mutating func perform(_ effects: [ClientSession.Effect]) {
     for effect in effects {
       switch effect {
-      case .broadcast(let request): broadcast(request)
+      case .broadcast(let request):
+        let excepted = deliveries.send(request, to: members, at: now.uptime)
+        actions.append(.broadcast(.request(request), except: excepted))
       case .askAll(let query): actions.append(.broadcast(.query(query), except: []))
       case .ask(let query, let replica): actions.append(.send(.query(query), to: replica))
       case .setTimer(let timer, let span):
         timers.removeAll { $0.timer.purpose == timer.purpose }
         timers.append((timer, now.uptime + span))
       case .cancelTimer(let purpose): timers.removeAll { $0.timer.purpose == purpose }
-      case .enteredEpoch(let epoch, let members): actions.append(.enteredEpoch(epoch, members))
+      case .enteredEpoch(let epoch, let members):
+        deliveries = Deliveries()
+        actions.append(.enteredEpoch(epoch, members))
       case .congested(let refusal): actions.append(.congested(refusal))
       case .report(let replica, let fault): actions.append(.ignored(replica, fault))
       case .relieved, .receipt, .proof, .finished: break
@@ -300,19 +338,6 @@ public struct ClientEngine: Sendable {
     }
   }
 
-  private mutating func broadcast(_ request: Request) {
-    if inTransit.request != request.digest { inTransit = (request.digest, [:]) }
-    var waiting: [ReplicaID] = []
-    for replica in session.members.members.map(\.id) {
-      if let since = inTransit.since[replica], now.uptime - since < Self.patience {
-        waiting.append(replica)
-      } else {
-        inTransit.since[replica] = now.uptime
-      }
-    }
-    actions.append(.broadcast(.request(request), except: waiting))
-  }
-
   /// Gives each call its part of a reply or an answer.
   private mutating func finish(
     _ sessionTag: UInt64, _ result: ClientSession.Completion.Result, _ receipt: Receipt?,
@@ -321,7 +346,8 @@ public struct ClientEngine: Sendable {
     let bytes = try? result.get().bytes
     var parts: [(tag: UInt64, results: ArraySlice<CallResult>)] = []
     if sessionTag == Self.requestTag {
-      parts = requests.finish(reply: bytes, at: now.uptime)
+      parts = requests.finish(reply: bytes, wasRepeated: deliveries.wasRepeated, at: now.uptime)
+      deliveries = Deliveries()
     } else if sessionTag == Self.rowsTag {
       parts = rows.finish(reply: bytes, at: now.uptime)
     } else if let tag = queries.removeValue(forKey: sessionTag) {

@@ -12,6 +12,9 @@ public enum ClientFailure: Error, Hashable, Sendable, CustomStringConvertible {
   case forbidden
   /// It is unknown whether the request was executed.
   case unknown
+  /// Members refused the request until its time ran out, because its machine sends more than its
+  /// share. As with ``unknown``, another member may have accepted it.
+  case busy
   /// Another client used the same key at the same time. As with ``unknown``, the request may have
   /// been executed, and may still be executed until it expires.
   case superseded
@@ -34,6 +37,7 @@ public enum ClientFailure: Error, Hashable, Sendable, CustomStringConvertible {
     case .declined(""): "the application refuses the request; see its documentation"
     case .declined(let reason): "the members declined the request, which may still run: \(reason)"
     case .unknown: "it is unknown whether the request was executed; read the state to find out"
+    case .busy: "the network is overloaded, and the request may still run; send fewer calls"
     case .superseded: "another client uses the same key; give each client its own"
     case .resultTooLong(let sequence):
       "the request was executed in block \(sequence), but its result is too long for a reply"
@@ -62,7 +66,7 @@ extension ClientFailure {
     switch self {
     case .resultTooLong, .unreadableReply: .ran
     case .notSent, .refuted, .unreadableRefusal, .unanswered: .willNeverRun
-    case .declined, .forbidden, .unknown, .superseded: .mayStillRun
+    case .declined, .forbidden, .unknown, .busy, .superseded: .mayStillRun
     }
   }
 

@@ -4,69 +4,59 @@
 /// reply away nor see later ones. So each connection gets one reply to each request that it
 /// delivered, and no other.
 struct ClientConnections {
-  /// Beyond this number the oldest is forgotten.
-  static let requestsPerConnection = 256
-  /// Machines share this number of requests. Beyond its machine's share, a connection's oldest one
-  /// is forgotten.
-  static let requestLimit = Mempool.countLimit
+  private typealias Queue = FairQueue<UInt64, (request: Digest, connection: UInt64)>
 
-  /// The unanswered requests of each connection, oldest first.
-  private var open: [UInt64: [Digest]] = [:]
+  /// The open connections, with their unanswered requests.
+  private var open: [UInt64: (machine: UInt64, tickets: [Digest: Queue.Ticket])] = [:]
   private var waiting: [Digest: Set<UInt64>] = [:]
-  /// The machines of the open connections, as far as the node has named them.
-  private var machines: [UInt64: UInt64] = [:]
-  private var shares = FairShares<UInt64>(countLimit: Self.requestLimit, factor: 3)
+  /// By machine. If they are too many, the oldest is forgotten: its caller may have left.
+  private var unanswered = Queue()
 
+  var count: Int { open.count }
   var awaitedReplies: Int { waiting.count }
 
-  /// The unanswered requests of all open connections.
-  var openRequests: Int { shares.count }
-
-  mutating func open(_ connection: UInt64) { if open[connection] == nil { open[connection] = [] } }
+  mutating func open(_ connection: UInt64) {
+    if !isOpen(connection) { open[connection] = (connection, [:]) }
+  }
 
   mutating func open(_ connection: UInt64, on machine: UInt64) {
-    if self.machine(of: connection) != machine { remove(connection) }
-    open(connection)
-    machines[connection] = machine
+    open[connection, default: (machine, [:])].machine = machine
   }
 
   func isOpen(_ connection: UInt64) -> Bool { open[connection] != nil }
 
-  func machine(of connection: UInt64) -> UInt64 { machines[connection] ?? connection }
+  func machine(of connection: UInt64) -> UInt64 { open[connection]?.machine ?? connection }
 
   /// Does nothing if the connection has ended while its frame was checked.
   mutating func add(_ request: Digest, from connection: UInt64) {
-    guard var requests = open.removeValue(forKey: connection) else { return }
-    if waiting[request, default: []].insert(connection).inserted {
-      let machine = machine(of: connection)
-      let hasShare = shares.refusal(of: 0, for: machine) == nil
-      if requests.count >= (hasShare ? Self.requestsPerConnection : 1) {
-        forget(requests.removeFirst(), of: connection)
-      }
-      requests.append(request)
-      shares.add(0, of: machine)
+    guard isOpen(connection) else { return }
+    forget(request, of: connection)
+    waiting[request, default: []].insert(connection)
+    let ticket = unanswered.append((request, connection), of: machine(of: connection))
+    open[connection]?.tickets[request] = ticket
+    if let old = unanswered.evict(beyond: AdmissionLimits.requests, oldest: true) {
+      forget(old.request, of: old.connection)
     }
-    open[connection] = requests
   }
+
+  func receivers(for request: Digest) -> [UInt64] { waiting[request]?.sorted() ?? [] }
 
   /// The connections that get a reply. They no longer wait for one.
   mutating func takeReceivers(for request: Digest) -> [UInt64] {
-    let receivers = waiting.removeValue(forKey: request)?.sorted() ?? []
-    for connection in receivers {
-      open[connection]?.removeAll { $0 == request }
-      shares.remove(0, of: machine(of: connection))
-    }
+    let receivers = receivers(for: request)
+    for connection in receivers { forget(request, of: connection) }
     return receivers
   }
 
   mutating func remove(_ connection: UInt64) {
-    for request in open.removeValue(forKey: connection) ?? [] { forget(request, of: connection) }
-    machines[connection] = nil
+    for request in open[connection]?.tickets.keys.sorted() ?? [] { forget(request, of: connection) }
+    open[connection] = nil
   }
 
   private mutating func forget(_ request: Digest, of connection: UInt64) {
-    shares.remove(0, of: machine(of: connection))
+    guard let ticket = open[connection]?.tickets.removeValue(forKey: request) else { return }
+    unanswered.remove(ticket)
     waiting[request]?.remove(connection)
-    if waiting[request] == [] { waiting[request] = nil }
+    if waiting[request]?.isEmpty == true { waiting[request] = nil }
   }
 }

@@ -40,8 +40,8 @@ extension Engine {
       !replica.isBehind, let next = replica.nextToPropose
     else { return false }
     // Under load, the leader chooses: only it knows how long its saves take.
-    if let uncertified, replica.isLeader, job == .none,
-      now.uptime >= max(uncertified.first + delay, schedule.restedAt)
+    if let uncertified, replica.isLeader, stateJobs.job == .none,
+      now.uptime >= max(uncertified.first + delay, stateJobs.schedule.restedAt)
     {
       return true
     }

@@ -41,20 +41,12 @@ extension Engine {
     guard case .prePrepare(let proposal) = message,
       proposal.body.footprint >= replica.parameters.digestThreshold
     else { return message }
-    var included: [Request] = []
-    var savedBytes = 0
-    for request in proposal.body.requests {
-      if let sender = mempool.sender(of: request.digest),
-        !accounts.reachesAll(sender.owner, at: now.uptime)
-      {
-        included.append(request)
-      } else {
-        savedBytes += Request.minimumSize + request.operationBytes
-      }
+    let savedBytes = proposal.body.requests.reduce(0) {
+      $0 + Request.minimumSize + $1.operationBytes
     }
     guard savedBytes >= max(1, replica.parameters.digestThreshold) else { return message }
     return .compactPrePrepare(
-      Sealed(signed: proposal.signed, body: CompactBlock(proposal.body, including: included)))
+      Sealed(signed: proposal.signed, body: CompactBlock(proposal.body, including: [])))
   }
 
   // MARK: Backups
@@ -63,8 +55,6 @@ extension Engine {
     let statement = proposal.statement
     if let index = incomplete.firstIndex(where: { $0.signed.statement == statement }) {
       for request in proposal.body.included { incomplete[index].add(request) }
-      // A correct leader repeats a proposal only with all that was asked for.
-      if !incomplete[index].missing.isEmpty { effects.hasRefused = true }
       return deliverCompleteProposals()
     }
     var new = IncompleteProposal(proposal, as: message, at: now.uptime)
@@ -80,7 +70,6 @@ extension Engine {
     }
     // Each member leads some later view, and must not fill the memory with its proposals. An answer
     // with all requests needs none.
-    effects.hasRefused = true
     if statement.view >= replica.view, statement.sequence > replica.executed,
       statement.epoch == replica.epoch
     {
@@ -98,7 +87,7 @@ extension Engine {
     incomplete = incomplete.filter { awaits($0.signed.statement) }
     // A request that has arrived may still wait for its check.
     let longest = Micros(replica.parameters.minimumViewTimeout) / 4
-    let patience = checks.inProgress > 0 ? longest : min(longest, Self.requestPatience)
+    let patience = inbox.isChecking ? longest : min(longest, Self.requestPatience)
     for index in incomplete.indices where !incomplete[index].hasAsked {
       let proposal = incomplete[index]
       guard now.uptime >= proposal.arrival + patience else { return proposal.arrival + patience }

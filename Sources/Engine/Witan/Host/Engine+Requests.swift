@@ -1,15 +1,15 @@
 /// Client requests: admission, proposals and replies.
 extension Engine {
   mutating func receive(
-    _ request: Request, from connection: UInt64?, paidBy sender: WorkAccount.Owner?
+    _ request: Request, over connection: UInt64?, from sender: Sender?
   ) {
     if let connection { connections.add(request.digest, from: connection) }
-    receive(request, isForwarded: false, paidBy: sender)
+    receive(request, isForwarded: false, from: sender)
   }
 
   /// Accepts a request from its client, or forwarded by another replica.
   mutating func receive(
-    _ request: Request, isForwarded: Bool, paidBy sender: WorkAccount.Owner? = nil
+    _ request: Request, isForwarded: Bool, from sender: Sender? = nil
   ) {
     // Last, so that the mempool has the request when its block is accepted.
     defer { if !incomplete.isEmpty { completeProposals(with: request) } }
@@ -22,53 +22,25 @@ extension Engine {
     case .refused(.notServing): return recordDamage()
     case .refused(let refusal): return refuse(request, refusal, isForwarded)
     case .repeated(let outcome, let sequence):
-      if let sender, case .result(let stored) = outcome {
-        // The result is read, hashed and sent again.
-        accounts.charge(
-          request: WorkAccounts.work(forBytes: 2 * stored.count), to: sender, at: now.uptime)
-      }
       // Only the client gets an answer: its first reply may have been lost (OSDI '99 §4.1).
       return isForwarded
         ? report(.duplicate) : replyAgain(ReplyBody(to: request, outcome: outcome), at: sequence)
     }
 
-    // A backup has admitted it, and would replace a leader that has no room for it.
-    while isForwarded, let pending = mempool.makeRoom(for: request) { shed(pending) }
-    do throws(Refusal) {
-      let yields = !request.isDirective && sender.map { shouldYield($0) } == true
-      guard try mempool.add(request, from: sender, yields: yields, at: now.uptime) else {
-        return report(.duplicate)
-      }
-      if let sender { accounts.charge(accepted: request, to: sender, at: now.uptime) }
-      ask(.offer(request))
-    } catch {
-      if let sender { accounts.recordWaste(of: request.footprint, from: sender) }
-      refuse(request, error, isForwarded)
+    guard mempool[request.digest] == nil else { return report(.duplicate) }
+    offer(request, from: sender)
+  }
+
+  mutating func offer(_ request: Request, from sender: Sender?) {
+    refuseAsBusy(mempool.add(request, from: sender, at: now.uptime))
+    if mempool[request.digest] != nil { ask(.offer(request)) }
+  }
+
+  mutating func refuseAsBusy(_ requests: [Request]) {
+    withdraw(requests.map(\.digest))
+    for request in requests {
+      refuse(request, .busy, connections.receivers(for: request.digest).isEmpty)
     }
-  }
-
-  /// Whether a sender's next request should wait for that of a lighter one, for at most the batch
-  /// delay. A light client calls again just after its reply. A flood would have begun a new block
-  /// by then, and each call would take two agreements.
-  private mutating func shouldYield(_ sender: WorkAccount.Owner) -> Bool {
-    // Backups must not suspect a leader for this wait.
-    guard accounts.competesWithLighter(sender, at: now.uptime),
-      replica.parameters.batchDelay <= replica.parameters.minimumViewTimeout / 4
-    else { return false }
-    // A machine without further frames may be waiting for this one's reply.
-    guard case .machine(let machine) = sender else { return true }
-    return checks.inbox?.hasFrames(from: machine) == true
-  }
-
-  /// Refuses requests if too many wait for a solver. Call it when the application has seen all
-  /// offers, so that it doesn't hit those that are admitted at once.
-  mutating func shedOffers() {
-    while let last = mempool.makeRoom() { shed(last) }
-  }
-
-  private mutating func shed(_ request: Request) {
-    withdraw([request.digest])
-    refuse(request, .busy, false)
   }
 
   private mutating func refuse(_ request: Request, _ refusal: Refusal, _ isForwarded: Bool) {
@@ -138,7 +110,7 @@ extension Engine {
     var demand = replica.proposer.demand
     demand.hasRequests = mempool.hasAdmitted
     demand.ready = replica.isLeader ? mempool.ready : 0
-    demand.canWait = demand.ready > 0 && mempool.yielding == demand.ready
+    demand.lead = pace.lead
     if mempool.count == 0 { demand.isOverdue = false }
     if demand != replica.proposer.demand { feed(.demand(demand)) }
   }
@@ -146,7 +118,7 @@ extension Engine {
   /// The requests that the application chose, without those that have left the mempool or can't run
   /// any more.
   mutating func proposable(_ digests: [Digest]) -> [Request] {
-    let requests = mempool.recordProposed(mempool.orderForBlock(digests))
+    let requests = mempool.recordProposed(mempool.orderForBlock(digests), at: now.uptime)
     let next = replica.executed.next
     let void = requests.filter { sessions.judge($0, at: next) != .run }
     guard !void.isEmpty else { return requests }
@@ -163,7 +135,8 @@ extension Engine {
     let next = replica.executed.next
     let (overdue, void) = mempool.overdue(
       at: now.uptime, after: replica.pacemaker.retransmission, again: replica.viewTimeout / 2,
-      among: replica.members.count, isLeaderBusy: replica.nextToPropose == nil,
+      among: replica.members.count,
+      isLeaderBusy: replica.nextToPropose == nil || replica.firstUndecided > next,
       hasProgress: replica.firstUndecided > next
         || now.uptime - replica.pacemaker.progressAt < replica.viewTimeout,
       isVoid: { sessions.judge($0, at: next) != .run })
@@ -173,45 +146,35 @@ extension Engine {
     }
     var demand = replica.proposer.demand
     demand.isOverdue = overdue.isOverdue
-    demand.validationTime = overdue.validationTime
+    // A leader waits for its own execution and saves, which may take longer than those here.
+    demand.validationTime = max(
+      overdue.validationTime, pace.lastDuration, stateJobs.schedule.lastDuration)
     if demand != replica.proposer.demand { feed(.demand(demand)) }
   }
 
   // MARK: Replies
 
-  /// Divides the time that a block took among the senders of its requests, by their costs. `time`
-  /// is that of its execution, which unlike the costs includes pure computation.
-  mutating func charge(for execution: Execution, with result: ExecutionResult, time: Micros) {
-    let isKept = replica.window.keeps(execution.sequence)
-    let proposedAt = isKept ? replica.window[execution.sequence].proposedAt : nil
-    let delay = accounts.times.delay(ofBlockProposedAt: proposedAt, executedAt: now.uptime)
-    let saving = accounts.times.timeToSave(result.changedBytes)
-    accounts.times.changedBytes += result.changedBytes
-    let weights = zip(execution.requests, result.costs).map {
-      UInt64($0.footprint + $1 * Meter.spaceStep)
+  /// Charges the senders of an executed block, and refuses what they have sent beyond their share.
+  mutating func recordService(of execution: Execution, with result: ExecutionResult) {
+    pace.end(execution, agreementTime: replica.pacemaker.retransmission, at: now.uptime)
+    var costs: [Sender: Int] = [:]
+    for (request, cost) in zip(execution.requests, result.costs) {
+      guard let arrival = mempool.arrival(of: request.digest) else { continue }
+      statistics.requests.record(latency: now.uptime - arrival)
+      if let sender = mempool.sender(of: request.digest) { costs[sender, default: 0] += cost }
     }
-    let total = weights.reduce(0, +)
-    for (request, weight) in zip(execution.requests, weights) {
-      // A delay may have other causes, so a request is blamed only in proportion to its size.
-      let blamed = min(delay * weight / total, Micros(weight / 2))
-      // In a simulation no time has passed.
-      let work = max(time * weight / total, blamed, Micros(weight / 256)) + saving * weight / total
-      let sender = mempool.sender(of: request.digest)
-      switch sender?.owner {
-      case nil, .replica: accounts.charge(foreign: work, at: now.uptime)
-      case .machine: break
-      }
-      guard let (owner, wasForwarded) = sender else { continue }
-      // A client that gives each member other requests would otherwise get the share of a client
-      // from each.
-      let factor = wasForwarded ? UInt64(replica.members.count) : 1
-      accounts.charge(executed: request, work: work * factor, to: owner, at: now.uptime)
+    withdraw(removeRequests(of: execution))
+    let senders = costs.keys.sorted()
+    for sender in senders {
+      statistics[sender].cost &+= UInt64(costs[sender, default: 0])
+      if replica.isLeader, mempool.ready > 0 { add(.charge(costs[sender, default: 0], to: sender)) }
     }
+    refuseAsBusy(mempool.shed(afterServing: senders, at: now.uptime))
   }
 
   /// Removes the requests of an executed block unless they wait, and the oldest others that can't
   /// run any more. Returns those that are still in the application's queue.
-  mutating func removeRequests(of execution: Execution) -> [Digest] {
+  private mutating func removeRequests(of execution: Execution) -> [Digest] {
     let next = execution.sequence.next
     let waiting = Set(execution.waiting.lazy.map(\.digest))
     var open: [Digest] = []
@@ -245,7 +208,15 @@ extension Engine {
 
   private mutating func send(_ reply: Reply) {
     if reply.body.outcome.isExecuted, isTraced { outputs.append(.reply(reply.statement)) }
-    add(.act(.reply(reply, to: connections.takeReceivers(for: reply.body.request))))
+    if case .refused(let reason) = reply.body.outcome, reply.body.number > 0 {
+      statistics.requests.refused[reason, default: 0] += 1
+    }
+    // The leader may have had room for the request, so its result may follow.
+    let request = reply.body.request
+    let receivers =
+      reply.body.outcome == .refused(.busy)
+      ? connections.receivers(for: request) : connections.takeReceivers(for: request)
+    add(.act(.reply(reply, to: receivers)))
   }
 }
 

@@ -1,35 +1,6 @@
-/// The state after a block, until it is saved.
-struct UnsavedCheckpoint: Sendable {
-  let header: BlockHeader
-  /// The application's part and the engine's.
-  let maps: [StateMap]
-  let members: Membership
-  /// Whether `members` are those of a new epoch.
-  let endsEpoch: Bool
-  let plannedEnd: SequenceNumber
-  let trace: [UInt64]
-  let changedBytes: Int
-}
-
 /// The stored state: checkpoints, transfers and damage. Everything that may take long is a job for
 /// the replica's `StateWorker`, one at a time.
 extension Engine {
-  /// The job in progress.
-  enum Job: Sendable {
-    case none, save, fetch
-    /// Its state was replaced, or its transfer has ended.
-    case outdated
-  }
-
-  /// The maximum number of bytes of fetched pages that wait for the disk.
-  static let storeLimit = 8 << 20
-
-  /// Whether messages must be dropped, because they could bring further pages.
-  @inline(__always)
-  var isStoreBehind: Bool {
-    fetching.map { $0.pages.reduce(0) { $0 + $1.bytes.count } > Self.storeLimit } ?? false
-  }
-
   mutating func read(from pages: any PageSource) {
     sessions.state.reader = PageReader(pages, isHosted: true)
   }
@@ -37,22 +8,8 @@ extension Engine {
   // MARK: Jobs
 
   mutating func beginJob() {
-    if !replica.isTrusted { unsaved = [] }
-    if !replica.transfer.isActive { fetching = nil }
-    if var maps = unsaved.first?.maps {
-      job = .save
-      for (part, root) in (saved?.roots ?? []).enumerated() {
-        maps[part].rebase(on: root, of: saved?.sequence.rawValue ?? 0)
-      }
-      let kept = replica.transfer.isActive ? nil : keptRoots
-      let delay = schedule.begin(as: replica.ownSeat, at: now.uptime)
-      add(.act(.work(StateJob(.save(maps, kept: kept)), after: Duration(delay))))
-    } else if let (pages, target) = fetching.take() {
-      job = .fetch
-      let own = replica.isTrusted ? saved?.roots ?? [] : []
-      let fetch = StateJob(.fetch(pages, target: target, own: own, kept: keptRoots))
-      add(.act(.work(fetch, after: Duration(schedule.begin(as: nil, at: now.uptime)))))
-    }
+    let kept = keptRoots
+    if let work = stateJobs.begin(for: replica, keeping: kept, at: now.uptime) { add(.act(work)) }
   }
 
   /// The roots of the states that a restart, a peer or the application may still read.
@@ -60,20 +17,17 @@ extension Engine {
     let journal = gate.journal.fold
     let records = [journal.foundation, replica.checkpoints.foundation].compactMap(\.self)
     return (records + journal.images + replica.checkpoints.earlier).flatMap(\.summary.roots)
-      + (saved?.roots ?? []) + queries.roots
+      + (stateJobs.saved?.roots ?? []) + queries.roots
   }
 
   mutating func finishJob(_ done: StateJob.Done) {
-    let isCurrent =
-      job != .outdated && (job == .save ? replica.isTrusted : replica.transfer.isActive)
-    job = .none
-    schedule.end(at: now.uptime)
+    let isCurrent = stateJobs.end(for: replica, at: now.uptime)
     read(from: done.pages)
     if isCurrent, case .saved(let roots) = done.outcome { return recordSaved(roots) }
     add(.rebase(nil))
     switch done.outcome {
     case .missing(let digests, let hasWork) where isCurrent:
-      if hasWork, fetching == nil { fetching = ([], nil) }
+      if hasWork { stateJobs.store([]) }
       feed(.missing(digests))
     case .complete where isCurrent: feed(.stored)
     case .damaged(let fault) where isCurrent || fault == .storeLost:
@@ -100,30 +54,20 @@ extension Engine {
     let members = sessions.governance.members
     sessions.flush()
     sessions.state.freeze(as: header.height.rawValue, runThreshold: Int(execution.runThreshold))
-    unsaved.append(
+    stateJobs.save(
       UnsavedCheckpoint(
         header: header, maps: [application, sessions.state], members: members,
         endsEpoch: members.digest != present, plannedEnd: sessions.governance.plannedEnd,
-        trace: exchange(&trace, with: []),
-        changedBytes: exchange(&accounts.times.changedBytes, with: 0)))
+        trace: exchange(&trace, with: [])))
     feed(.executed(header.height, isCheckpoint: true))
   }
 
   private mutating func recordSaved(_ roots: [Digest]) {
-    let checkpoint = unsaved.removeFirst()
-    accounts.times.recordSave(of: checkpoint.changedBytes, after: schedule.lastDuration)
-    let header = checkpoint.header
-    let sequence = checkpoint.header.height
+    let record = stateJobs.recordSaved(roots, in: replica.epoch)
+    let sequence = record.summary.sequence
     sessions.state.rebase(on: roots[1], of: sequence.rawValue)
-    let summary = CheckpointSummary(
-      sequence: sequence, lastBlock: header.digest, timestamp: header.timestamp,
-      applicationRoot: roots[0], systemRoot: roots[1],
-      epoch: checkpoint.endsEpoch ? replica.epoch.next : replica.epoch,
-      members: checkpoint.members.digest, plannedEnd: checkpoint.plannedEnd)
-    saved = summary
-    add(.rebase(summary))
-    let next = checkpoint.endsEpoch ? checkpoint.members : nil
-    feed(.saved(CheckpointRecord(summary: summary, nextMembers: next, trace: checkpoint.trace)))
+    add(.rebase(record.summary))
+    feed(.saved(record))
     if lastAwaitedBlock > sequence { assessNeedForBlock() }
   }
 
@@ -132,8 +76,8 @@ extension Engine {
   /// A member gets as many reads at once as a transfer asks for, so that it can't crowd out another
   /// one.
   mutating func serve(_ ticket: ChunkTicket) {
-    guard reads.count(of: ticket.replica) < StateTransfer.breadth else { return }
-    reads.add(0, of: ticket.replica)
+    guard reads.count(where: { $0 == ticket.replica }) < StateTransfer.breadth else { return }
+    reads.append(ticket.replica)
     add(.act(.read(PageRequest(ticket: ticket, source: sessions.state.reader.source))))
   }
 
@@ -187,10 +131,8 @@ extension Engine {
     lastApplied = 0
     admitFollowers(asOf: summary?.sequence ?? 0)
     executing = nil
-    unsaved = []
-    saved = summary
+    stateJobs.replaceState(by: summary)
     trace = []
-    if job != .none { job = .outdated }
     recordNewState(isCheckpoint: true)
     for question in postponed { ask(question) }
     postponed = []

@@ -11,6 +11,8 @@ package struct Engine: Sendable {
     indirect case install(CheckpointSummary)
     /// Return to the application's first state.
     case rewind
+    /// Tell the application's queue what a sender's requests have cost.
+    indirect case charge(Int, to: Sender)
   }
 
   /// A step of the replica, before the gate delays it. The simulator checks these against the
@@ -43,17 +45,17 @@ package struct Engine: Sendable {
   private var tracedPlace: (epoch: Epoch, low: SequenceNumber) = (0, 0)
   package internal(set) var replica: Replica
   var now: Moment {
-    didSet { replica.timeOfDay = now.timeOfDay }
+    didSet {
+      replica.timeOfDay = now.timeOfDay
+      guard executing != nil else { return }
+      statistics.executionTime = statistics.executionTime + (now.uptime - oldValue.uptime)
+    }
   }
   /// The time of the next timer, as of the last call of `next()` that returned nil.
   package private(set) var alarm: Micros?
   var effects = Effects()
   var gate: Gate
-  /// The time at which the present append to the journal began.
-  private var writeBegan: Micros?
-  /// The same for any write to the journal or the archive.
-  private(set) var diskBusySince: Micros?
-  private(set) var isDiskFull = false
+  private(set) var disk = JournalDisk()
   /// The time for which stake can be slashed: an audit may need the records that the journal drops.
   var auditPeriod = Journal.auditPeriod
 
@@ -93,24 +95,16 @@ package struct Engine: Sendable {
   var trace: [UInt64] = []
   /// The request with which this replica reports that it is ready for a change.
   var readiness: Request?
-  /// The checkpoints that wait to be saved, oldest first.
-  var unsaved: [UnsavedCheckpoint] = []
-  /// The last saved or installed state.
-  var saved: CheckpointSummary?
-  /// The next job of a transfer: pages to store, and the roots of a new target.
-  var fetching: (pages: [Page], target: [Digest]?)?
-  var job = Job.none
-  var schedule = SaveSchedule()
+  var stateJobs: StateJobs
   var emptyBlocks = EmptyBlocks()
   /// The `.read` actions in progress, by the member that has asked for the pages.
-  var reads = FairShares<ReplicaID>()
+  var reads: [ReplicaID] = []
   /// The questions to ask again when the state is repaired.
   var postponed: [Question] = []
 
-  var checks = CheckingQueue()
-  var accounts = WorkAccounts()
-  /// The number of frames that the inbox had no room for.
-  package internal(set) var droppedFrames: UInt64 = 0
+  var inbox = Inbox()
+  var pace = ExecutionPace()
+  package internal(set) var statistics = HostStatistics()
 
   init(
     _ replica: Replica, _ sessions: SessionTable, recovering records: [Journal.Record],
@@ -128,7 +122,7 @@ package struct Engine: Sendable {
     gate.byteLimit = replica.parameters.queueBytes
     executedBefore = recovery.lastDecided
     doubtful = DoubtfulBlocks(in: recovery)
-    saved = recovery.foundation?.summary
+    stateJobs = StateJobs(saved: recovery.foundation?.summary)
     outputs += [
       .adopted(replica.position), .installed(lastBlock: replica.lastBlock, replica.executed),
     ]
@@ -160,18 +154,13 @@ package struct Engine: Sendable {
   /// Removes and returns the next step without copying it. Writes come last, so that each contains
   /// as many records as possible.
   mutating func next() -> Step? {
-    if job == .none, fetching != nil || !unsaved.isEmpty { beginJob() }
+    if stateJobs.canBegin { beginJob() }
     if let step = gate.next() { return step }
-    accounts.alarm = nil
-    if mempool.count > 0, let machine = accounts.lightest?.owner, mempool.count(from: machine) > 0 {
-      accounts.recordActivity(of: machine, at: now.uptime)
-    }
     if queries.isWaiting {
       beginQueries()
       if let step = gate.next() { return step }
     }
-    if mempool.isCrowded || !refusals.bodies.isEmpty {
-      shedOffers()
+    if !refusals.bodies.isEmpty {
       sendRefusals()
       if let step = gate.next() { return step }
     }
@@ -179,20 +168,12 @@ package struct Engine: Sendable {
       let write = gate.nextWrite(
         reaching: replica.progress, archivingUntil: now.timeOfDay + auditPeriod)
     {
-      diskBusySince = now.uptime
-      isDiskFull = false
-      if case .write = write { writeBegan = now.uptime }
+      disk.begin(write, at: now.uptime)
       if case .rewrite = write { replica.pacemaker.rewrite = (now.uptime, nil) }
       return .act(write)
     }
-    accounts.awaitsRequests = !incomplete.isEmpty
-    if checks.isUsed,
-      let check = checks.next(for: &replica, beside: mempool, charging: &accounts, at: now.uptime)
-    {
-      return .act(check)
-    }
+    if inbox.isUsed, let check = nextCheck() { return .act(check) }
     alarm = replica.timers.first?.due
-    if let rested = accounts.alarm { alarm = min(alarm ?? rested, rested) }
     guard !incomplete.isEmpty else { return nil }
     if let due = fetchMissingRequests() { alarm = min(alarm ?? due, due) }
     return gate.next()
@@ -229,7 +210,6 @@ package struct Engine: Sendable {
       }
     case .send(let message, let receiver):
       if isTraced { outputs.append(.message(message, to: receiver)) }
-      if let receiver { charge(for: message, requestedBy: receiver) }
       add(.act(.send(receiver == nil ? compacted(message) : message, to: receiver)))
     case .adopted(let position): if isTraced { outputs.append(.adopted(position)) }
     case .report(let report): add(.act(.report(report)))
@@ -243,7 +223,8 @@ package struct Engine: Sendable {
       let requests = mempool.beginView()
       if !requests.isEmpty { ask(.returned(requests)) }
     case .proposed(let block):
-      withdraw(mempool.recordProposed(block.requests.lazy.map(\.digest)).map(\.digest))
+      let digests = block.requests.lazy.map(\.digest)
+      withdraw(mempool.recordProposed(digests, at: now.uptime).map(\.digest))
     case .returned(let requests):
       let ready = mempool.recordReturned(requests.lazy.map(\.digest))
       if !ready.isEmpty { ask(.returned(ready)) }
@@ -251,14 +232,13 @@ package struct Engine: Sendable {
     case .serve(let ticket): serve(ticket)
     case .beginTransfer(let summary):
       if isTraced { outputs.append(.fetches(summary.sequence)) }
-      // The result of a job for the previous target no longer counts.
-      if job == .fetch { job = .outdated }
-      fetching = (fetching?.pages ?? [], summary.roots)
-    case .store(let pages): fetching = ((fetching?.pages ?? []) + pages, fetching?.target)
+      stateJobs.beginTransfer(to: summary.roots)
+    case .store(let pages): stateJobs.store(pages)
     case .install(let summary): add(.install(summary))
     case .execute(let block):
       guard let plan = checked({ ExecutionPlan(block, &$0.sessions) }) else { return }
       executing = plan
+      pace.begin(at: now.uptime)
       ask(.execute(plan.execution))
     }
   }
@@ -270,35 +250,33 @@ package struct Engine: Sendable {
   // MARK: Events
 
   mutating func handle(_ event: consuming HostEvent, at moment: Moment) {
-    let elapsed = moment.uptime - now.uptime
     now = Moment(max(now.uptime, moment.uptime), timeOfDay: moment.timeOfDay)
     switch consume event {
     case .message(let message): receive(message)
     case .request(let request, let connection):
       if let connection { connections.open(connection) }
-      let sender = connection.map { WorkAccount.Owner.machine(connections.machine(of: $0)) }
-      receive(request.value, from: connection, paidBy: sender)
+      let sender = connection.map { Sender.machine(connections.machine(of: $0)) }
+      receive(request.value, over: connection, from: sender)
     case .query(let query, let connection):
       connections.open(connection)
       receive(query.value, from: connection)
     case .clientJoined(let connection, let machine): connections.open(connection, on: machine)
     case .clientLeft(let connection): connections.remove(connection)
-    case .diskFull: isDiskFull = true
+    case .diskFull: disk.recordFull()
     case .solved: break
     case .alarm: fireTimers()
     case .written(let size):
-      diskBusySince = nil
       gate.recordWritten(journalSize: size)
-      if let began = writeBegan.take() { replica.pacemaker.addSync(now.uptime - began) }
+      if let span = disk.end(at: now.uptime) { replica.pacemaker.addSync(span) }
       if replica.pacemaker.rewrite.ended == nil { feed(.rewritten) }
     case .archived:
-      diskBusySince = nil
+      disk.end(at: now.uptime)
       gate.recordArchived()
     case .worked(let done): finishJob(done)
     case .read(let request):
-      reads.remove(0, of: request.ticket.replica)
+      if let index = reads.firstIndex(of: request.ticket.replica) { reads.remove(at: index) }
       feed(.served(request.ticket, request.pages))
-    case .response(let response): respond(response, after: elapsed)
+    case .response(let response): respond(response)
     case .frame(let frame, let source): receive(frame, from: source)
     case .checked(let checked): receive(checked)
     }
@@ -310,17 +288,17 @@ package struct Engine: Sendable {
     now = Moment(max(now.uptime, moment.uptime), timeOfDay: moment.timeOfDay)
     receive(message)
     recordDemand()
-    return gate.hasWork || checks.isUsed || fetching != nil || !incomplete.isEmpty
+    return gate.hasWork || inbox.isUsed || stateJobs.canBegin || !incomplete.isEmpty
       || alarm != replica.timers.first?.due
   }
 
   @inline(__always)
-  mutating func receive(_ message: Verified<Message>, from sender: WorkAccount.Owner? = nil) {
+  mutating func receive(_ message: Verified<Message>, from sender: Sender? = nil) {
     if case .request(let request) = message.value {
-      receive(request, isForwarded: true, paidBy: sender)
+      receive(request, isForwarded: true, from: sender)
     } else if case .proved(let signed) = message.value {
       receive(proved: signed, from: sender)
-    } else if !gate.isFull, !isStoreBehind {
+    } else if !gate.isFull, !stateJobs.isBehind {
       if case .compactPrePrepare(let proposal) = message.value {
         return receive(proposal, as: message)
       }
@@ -351,9 +329,7 @@ package struct Engine: Sendable {
 
   // MARK: The application's responses
 
-  /// `time` has passed since the previous event, which is how long an execution on this thread
-  /// took.
-  mutating func respond(_ response: Response, after time: Micros = 0) {
+  mutating func respond(_ response: Response) {
     switch response {
     case .admitted(let digest):
       mempool.admit(digest, at: now.uptime)
@@ -367,6 +343,11 @@ package struct Engine: Sendable {
     case .declined(let digest, let reason, let isFinal):
       decline(digest, reason: reason, isFinal: isFinal)
     case .assembled(let digests):
+      // The next request may be larger than a block should be at present.
+      if digests.isEmpty, room.bytes < replica.parameters.blockByteLimit {
+        room = (1, Int(replica.parameters.blockByteLimit))
+        return ask(.assemble(count: room.count, bytes: room.bytes))
+      }
       let requests = proposable(digests)
       // The application chose only requests that can't run any more: ask again.
       guard digests.isEmpty || !requests.isEmpty else {
@@ -376,7 +357,7 @@ package struct Engine: Sendable {
       recordDemand()
       feed(.proposal(requests))
     case .validated: feed(.response(response))
-    case .executed(let result): finish(result, after: result.time ?? time)
+    case .executed(let result): finish(result)
     case .answered(let ticket, let result): answer(ticket, result)
     case .damaged(let question): recordDamage(in: question)
     }
@@ -384,7 +365,7 @@ package struct Engine: Sendable {
   }
 
   /// A block was executed: replies to its clients, and takes a checkpoint if one is due.
-  private mutating func finish(_ result: ExecutionResult, after time: Micros) {
+  private mutating func finish(_ result: ExecutionResult) {
     guard let plan = executing, plan.execution.sequence == result.sequence,
       plan.execution.requests.count >= result.results.count
     else { return }
@@ -400,15 +381,15 @@ package struct Engine: Sendable {
     lastApplied = execution.sequence
     admitFollowers(asOf: execution.sequence)
     if isTraced { outputs.append(.executed(execution.header)) }
-    charge(for: execution, with: result, time: time)
     reply(replies, at: execution.sequence)
-    withdraw(removeRequests(of: execution))
+    recordService(of: execution, with: result)
     if !execution.waiting.isEmpty {
       ask(.returned(mempool.recordPassedOver(execution.waiting.map(\.digest), at: now.uptime)))
     }
     if execution.isCheckpoint {
       add(.freeze(execution))
     } else {
+      recordDemand()
       feed(.executed(execution.sequence, isCheckpoint: false))
     }
   }

@@ -20,12 +20,8 @@ public struct ExecutionJob: Sendable {
   fileprivate var application: Deployment
   fileprivate let generation: UInt64
 
-  /// With a monotonic `clock`, clients are charged for the measured time, and otherwise for an
-  /// estimate.
-  public consuming func run(clock: () -> Duration = { .zero }) -> Done {
-    let began = clock()
-    var result = application.result(of: execution)
-    result.time = Micros(clock() - began)
+  public consuming func run() -> Done {
+    let result = application.result(of: execution)
     let deadline = application.deadline
     return Done(job: self, result: result, deadline: deadline)
   }

@@ -1,169 +1,170 @@
-/// A queue with several lanes, served by deficit round robin (Shreedhar & Varghese '95). A lane
-/// with many items gets no more service than a lane with one, so that a flood delays only its own
-/// lane.
+/// The queue in front of each resource that senders share.
 ///
-/// All items are in one array and linked by index. Storage is reused: nothing is allocated once the
-/// queue has reached its maximum length. Adding and removing take constant time; finding the next
-/// item takes one step for each `quantum` of served size.
-struct FairQueue<Item: Sendable>: Sendable {
+/// Each sender has a lane, in which its items keep their order. The lanes get equal service, by the
+/// cost of their items (self-clocked fair queueing, Golestani '94). So a cheap item overtakes the
+/// backlog of another sender, and a sender that is alone gets everything. If the queue exceeds its
+/// room, the sender that holds most gives way.
+package struct FairQueue<Key: Hashable & Sendable, Item: Sendable>: Sendable {
   /// Identifies an item while it is in the queue.
-  typealias Handle = Int32
-
-  private static var none: Handle { -1 }
-
-  private struct Node: Sendable {
-    var item: Item?
-    var size = 0
-    var lane: Int32 = 0
-    var next: Handle = -1
-    var previous: Handle = -1
+  package struct Ticket: Sendable {
+    package let key: Key
+    fileprivate let number: Int
   }
+
+  private struct Entry: Sendable {
+    /// Nil if it was removed from the middle of its lane.
+    var item: Item?
+    let number: Int
+    let cost: Int
+    let size: Int
+  }
+
+  /// The service after which a lane's first item is due. The number breaks ties.
+  private typealias Due = (service: Int, number: Int)
 
   private struct Lane: Sendable {
-    var head: Handle = -1
-    var tail: Handle = -1
-    /// The next lane in the ring of lanes with items.
-    var follower: Int32 = -1
-    var isInRing = false
-    /// The size that the lane may still send in this turn. Negative if it was charged.
-    var credit = 0
-  }
+    /// The first and the last one have an item.
+    var entries: ArraySlice<Entry> = []
+    var count = 0
+    var size = 0
+    var due: Due
+    /// The part of its first item's cost for which the next one waits.
+    var debt: Int
 
-  /// The credit that a lane receives in each turn.
-  private let quantum: Int
-  /// The minimum cost of an item.
-  private let least: Int
-  private var nodes: [Node] = []
-  private var free: Handle = -1
-  private var lanes: [Lane]
-  /// The lane whose turn comes last; its follower is next. `none` if the queue is empty.
-  private var last: Int32 = -1
-  private(set) var count = 0
-
-  init(lanes: Int = 0, quantum: Int, least: Int = 0) {
-    self.quantum = quantum
-    self.least = least
-    self.lanes = Array(repeating: Lane(), count: lanes)
-  }
-
-  var isEmpty: Bool { count == 0 }
-
-  /// Adds an item at the end of a lane. Creates the lane if necessary.
-  mutating func append(_ item: Item, size: Int, to lane: Int) -> Handle {
-    while lane >= lanes.count { lanes.append(Lane()) }
-    let node = Node(item: item, size: size, lane: Int32(lane), previous: lanes[lane].tail)
-    let handle = store(node)
-    if lanes[lane].tail == Self.none {
-      lanes[lane].head = handle
-    } else {
-      nodes[Int(lanes[lane].tail)].next = handle
+    mutating func remove(_ number: Int) -> Entry? {
+      let index = entries.firstIndex(sortedBy: { $0.number >= number })
+      guard index < entries.endIndex, case let entry = entries[index], entry.number == number,
+        entry.item != nil
+      else { return nil }
+      entries[index].item = nil
+      count -= 1
+      size -= entry.size
+      while let first = entries.first, first.item == nil { entries.removeFirst() }
+      while let last = entries.last, last.item == nil { entries.removeLast() }
+      // A slice keeps the storage before its start.
+      if entries.endIndex > 2 * count + 16 { entries = entries.filter { $0.item != nil }[...] }
+      return entry
     }
-    lanes[lane].tail = handle
+  }
+
+  private var lanes: [Key: Lane] = [:]
+  /// The lanes, the next one first.
+  private var order: [(due: Due, key: Key)] = []
+  /// The service that a lane has had if it was never empty.
+  private var service = 0
+  private var lastNumber = 0
+  package private(set) var count = 0
+  package private(set) var size = 0
+
+  package init() {}
+
+  package var isEmpty: Bool { count == 0 }
+
+  /// The item that `next()` would return.
+  package var first: Item? { order.first.flatMap { oldest(of: $0.key) } }
+
+  package func oldest(of key: Key) -> Item? { lanes[key]?.entries.first?.item }
+
+  /// Oldest first.
+  package func items(of key: Key) -> some Sequence<Item> {
+    (lanes[key]?.entries ?? []).lazy.compactMap(\.item)
+  }
+
+  /// `cost` is the service that the item needs, and `size` the room that it takes.
+  @discardableResult
+  package mutating func append(_ item: Item, of key: Key, cost: Int = 1, size: Int = 1) -> Ticket {
+    lastNumber += 1
     count += 1
-    if !lanes[lane].isInRing { join(Int32(lane)) }
-    return handle
+    self.size += size
+    let entry = Entry(item: item, number: lastNumber, cost: cost, size: size)
+    if let index = lanes.index(forKey: key) {
+      lanes.values[index].entries.append(entry)
+      lanes.values[index].count += 1
+      lanes.values[index].size += size
+    } else {
+      // Costs are estimates, so a new lane waits for at most one item of each other lane.
+      let due = (service: min(service + cost, order.last?.due.service ?? .max), number: lastNumber)
+      lanes[key] = Lane(
+        entries: [entry], count: 1, size: size, due: due, debt: service + cost - due.service)
+      order.insert((due, key), at: place(of: due))
+    }
+    return Ticket(key: key, number: lastNumber)
   }
 
-  /// Removes an item from any position.
-  mutating func remove(_ handle: Handle) -> Item? {
-    let node = nodes[Int(handle)]
-    let lane = Int(node.lane)
-    if node.previous == Self.none {
-      lanes[lane].head = node.next
-    } else {
-      nodes[Int(node.previous)].next = node.next
-    }
-    if node.next == Self.none {
-      lanes[lane].tail = node.previous
-    } else {
-      nodes[Int(node.next)].previous = node.previous
-    }
-    nodes[Int(handle)] = Node(next: free)
-    free = handle
-    count -= 1
-    return node.item
-  }
-
-  /// Removes and returns the next item, unless it is larger than `limit`. Lanes whose first item
-  /// isn't ready lose their turn.
-  mutating func next(
-    atMost limit: Int = .max, where isReady: (Item, _ size: Int) -> Bool = { _, _ in true }
-  ) -> (item: Item, size: Int, lane: Int, handle: Handle)? {
-    // The first of the successive lanes that weren't ready.
-    var skipped = Self.none
-    while last != Self.none {
-      let current = lanes[Int(last)].follower
-      let lane = Int(current)
-      let handle = lanes[lane].head
-      guard handle != Self.none else {
-        leaveRing()
+  /// Removes the next item. A lane whose first item isn't ready keeps its place.
+  package mutating func next(where isReady: (Key, Item) -> Bool = { _, _ in true }) -> Item? {
+    for index in order.indices {
+      let (due, key) = order[index]
+      guard let entry = lanes[key]?.entries.first, let item = entry.item, isReady(key, item) else {
         continue
       }
-      let size = nodes[Int(handle)].size
-      guard nodes[Int(handle)].item.map({ isReady($0, size) }) == true else {
-        if skipped == current { return nil }
-        if skipped == Self.none { skipped = current }
-        last = current
-        continue
-      }
-      skipped = Self.none
-      guard size <= limit else { return nil }
-      let cost = max(size, least)
-      // A single lane neither waits for its turn nor pays for it.
-      if current != last {
-        guard lanes[lane].credit >= cost else {
-          lanes[lane].credit += quantum
-          last = current
-          continue
-        }
-        lanes[lane].credit -= cost
-      }
-      guard let item = remove(handle) else { continue }
-      if lanes[lane].head == Self.none { leaveRing() }
-      return (item, size, lane, handle)
+      service = max(service, due.service)
+      return remove(Ticket(key: key, number: entry.number), isServed: true)
     }
     return nil
   }
 
-  /// Charges a lane, which delays its next items while other lanes have some. `limit` bounds its
-  /// debt.
-  mutating func charge(_ lane: Int, _ cost: Int, limit: Int) {
-    lanes[lane].credit = max(-limit, lanes[lane].credit - cost)
+  /// Delays the waiting items of a sender by a cost that wasn't known in advance.
+  package mutating func charge(_ cost: Int, to key: Key) {
+    guard order.count > 1, let due = lanes[key]?.due else { return }
+    move(key, from: due, to: (due.service + cost, due.number))
   }
 
-  private mutating func store(_ node: Node) -> Handle {
-    guard free != Self.none else {
-      nodes.append(node)
-      return Handle(nodes.count - 1)
-    }
-    let handle = free
-    free = nodes[Int(handle)].next
-    nodes[Int(handle)] = node
-    return handle
+  /// Returns nil if the item has already left.
+  @discardableResult
+  package mutating func remove(_ ticket: Ticket) -> Item? { remove(ticket, isServed: false) }
+
+  /// If the queue exceeds this room, removes an item of the sender that holds most. That is its
+  /// latest one, unless the oldest is wanted.
+  package mutating func evict(beyond room: Int, oldest: Bool = false) -> Item? {
+    guard size > room else { return nil }
+    // any order: no two lanes have the same number
+    let ticket = lanes.max { ($0.1.size, $0.1.due.number) < ($1.1.size, $1.1.due.number) }
+      .flatMap { key, lane in
+        (oldest ? lane.entries.first : lane.entries.last).map {
+          Ticket(key: key, number: $0.number)
+        }
+      }
+    return ticket.flatMap { remove($0) }
   }
 
-  private mutating func join(_ lane: Int32) {
-    lanes[Int(lane)].isInRing = true
-    // An empty lane loses its credit, but keeps its debt.
-    lanes[Int(lane)].credit = min(0, lanes[Int(lane)].credit) + quantum
-    if last == Self.none {
-      lanes[Int(lane)].follower = lane
-    } else {
-      lanes[Int(lane)].follower = lanes[Int(last)].follower
-      lanes[Int(last)].follower = lane
+  private mutating func remove(_ ticket: Ticket, isServed: Bool) -> Item? {
+    guard let index = lanes.index(forKey: ticket.key),
+      let entry = lanes.values[index].remove(ticket.number)
+    else { return nil }
+    count -= 1
+    size -= entry.size
+    let due = lanes.values[index].due
+    guard let first = lanes.values[index].entries.first else {
+      lanes.remove(at: index)
+      order.remove(at: place(of: due))
+      return entry.item
     }
-    last = lane
+    if entry.number == due.number {
+      let debt = exchange(&lanes.values[index].debt, with: 0)
+      let start = debt + (isServed ? service : due.service - entry.cost)
+      move(ticket.key, from: due, to: (start + first.cost, first.number))
+    }
+    return entry.item
   }
 
-  /// Removes the current lane, which is empty, from the ring.
-  private mutating func leaveRing() {
-    let current = lanes[Int(last)].follower
-    if current == last {
-      last = Self.none
-    } else {
-      lanes[Int(last)].follower = lanes[Int(current)].follower
+  private mutating func move(_ key: Key, from old: Due, to new: Due) {
+    order.remove(at: place(of: old))
+    order.insert((new, key), at: place(of: new))
+    lanes[key]?.due = new
+  }
+
+  private func place(of due: Due) -> Int { order.firstIndex(sortedBy: { $0.due >= due }) }
+}
+
+extension RandomAccessCollection where Index == Int {
+  /// Bisects a collection in which the matching elements come last.
+  fileprivate func firstIndex(sortedBy matches: (Element) -> Bool) -> Int {
+    var (low, high) = (startIndex, endIndex)
+    while low < high {
+      let middle = (low + high) / 2
+      if matches(self[middle]) { high = middle } else { low = middle + 1 }
     }
-    lanes[Int(current)].isInRing = false
-    lanes[Int(current)].follower = Self.none
+    return low
   }
 }

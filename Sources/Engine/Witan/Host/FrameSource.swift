@@ -4,3 +4,11 @@ public enum FrameSource: Hashable, Sendable {
   /// A client, by a number that the node assigns to its connection.
   case client(UInt64)
 }
+
+/// A party that gets its own share of a host. Keys and connections cost nothing, so all clients on
+/// one machine are one sender.
+public enum Sender: Hashable, Comparable, Sendable {
+  case replica(ReplicaID)
+  /// The number by which the node identifies a machine: see ``HostEvent/clientJoined(_:machine:)``.
+  case machine(UInt64)
+}

@@ -134,17 +134,21 @@ public struct Host: Sendable {
   /// The least expiry with which a request of a client without a session can run.
   package var sessionFloor: SequenceNumber { engine.sessions.floor }
 
-  /// The bytes and the work that each member and each recent machine of clients has caused.
-  public var accounts: [WorkAccount.Owner: WorkAccount] { engine.accounts.all }
+  package var clientConnections: Int { engine.connections.count }
+
+  /// The time for which the oldest request has waited.
+  package var longestWait: Micros {
+    let arrival = engine.mempool.oldest.flatMap { engine.mempool.arrival(of: $0.digest) }
+    return engine.now.uptime - (arrival ?? engine.now.uptime)
+  }
 
   public var waitingRequests: Int { engine.mempool.count }
-  public func waitingRequests(of client: PublicKey) -> Int { engine.mempool.count(of: client) }
   package func oldestWaitingRequests(_ count: Int) -> [Request] { engine.mempool.oldest(count) }
 
   /// The replica that has forwarded a waiting request, while the request may still be declined.
   package func forwarder(ofUnadmitted request: Request) -> ReplicaID? {
     guard !engine.mempool.isAdmitted(request.digest),
-      case .replica(let sender)? = engine.mempool.sender(of: request.digest)?.owner
+      case .replica(let sender)? = engine.mempool.sender(of: request.digest)
     else { return nil }
     return sender
   }
@@ -185,8 +189,8 @@ public struct Host: Sendable {
 
   /// The number of threads that perform `.checkInBackground` actions.
   public var checkingThreads: Int {
-    get { engine.checks.threads }
-    set { engine.checks.threads = max(1, newValue) }
+    get { engine.inbox.threads }
+    set { engine.inbox.threads = max(1, newValue) }
   }
 
   /// Whether a write to the journal has taken more than five seconds so far.
@@ -226,7 +230,6 @@ public struct Host: Sendable {
     if case .solved(let run, let ruling, let wasQuick) = event {
       let time = now.uptime - run.began
       hosted.claims.finish(run, with: ruling, wasQuick: wasQuick, after: time)
-      if let sender = run.sender { engine.accounts.record(time, of: sender, at: now.uptime) }
     }
     engine.handle(consume event, at: now)
   }
@@ -286,7 +289,7 @@ public struct Host: Sendable {
     hosted.parameters = engine.replica.parameters
     // Directives and the node's own requests have the replica's share.
     return hosted.respond(to: question) { request in
-      let sender = request.isDirective ? nil : engine.mempool.sender(of: request.digest)?.owner
+      let sender = engine.mempool.sender(of: request.digest)
       return sender ?? .replica(engine.replica.id)
     } isEndorsed: { request in
       engine.isEndorsed(request.digest)
@@ -298,7 +301,7 @@ public struct Host: Sendable {
   package mutating func retainState(isCertified: Bool) -> (
     state: StateMap, block: SequenceNumber, root: Digest
   )? {
-    let base = isCertified ? replica.servableCertificate?.summary : engine.saved
+    let base = isCertified ? replica.servableCertificate?.summary : engine.stateJobs.saved
     guard replica.isTrusted, isCertified ? base != nil : engine.hasReachedEarlierState
     else { return nil }
     var state = application.state
@@ -352,6 +355,7 @@ public struct Host: Sendable {
       }
       hosted.rewind()
       engine.rewind()
+    case .charge(let cost, let sender): hosted.queue.charge(cost, to: sender)
     case .act: break
     }
   }

@@ -48,7 +48,7 @@ public enum HostEvent: Sendable {
   /// A message from a replica, checked with ``Host/verifier``.
   case message(Verified<Message>)
   /// A request from a client, checked with ``Host/verifier``, and the connection that gets the
-  /// reply.
+  /// reply. Without a connection, it counts as the node's own request, such as a directive.
   case request(Verified<Request>, from: UInt64? = nil)
   /// A query from a client, checked with ``Host/verifier``, and the number of its connection.
   indirect case query(Verified<Query>, from: UInt64)
@@ -92,30 +92,18 @@ public struct PageRequest: Sendable {
 /// A received frame with the verifier that checks it.
 public struct Unchecked: Sendable {
   package let frame: [UInt8]
-  package let source: FrameSource
-  let owner: WorkAccount.Owner
+  let label: Inbox.Label
   let verifier: Verifier
-  /// An estimate of the check's duration.
-  let work: Micros
+
+  package var source: FrameSource { label.source }
 
   /// Checks all signatures and certificates in the frame. Can run on any thread.
-  ///
-  /// With a monotonic `clock`, the sender is charged for the measured time, and otherwise for an
-  /// estimate.
-  public func checked(clock: (() -> Duration)? = nil) -> Checked {
-    let began = clock?() ?? .zero
+  public func checked() -> Checked {
     var signed: SignedStatement?
-    let outcome: Checked.Result
-    do throws(Rejection) { outcome = try result(&signed) } catch {
-      outcome = .refused(error, kind: signed?.statement.kind, signer: signed?.signer)
+    do throws(Rejection) { return Checked(label: label, result: try result(&signed)) } catch {
+      return Checked(
+        label: label, result: .refused(error, kind: signed?.statement.kind, signer: signed?.signer))
     }
-    // A thread that was preempted must not make a correct member rest. Decoding tiny parts is slow,
-    // though.
-    let longest = work * 8 + WorkAccounts.work(forBytes: 32 * frame.count)
-    let time = clock.map { min(Micros($0() - began), longest) } ?? work
-    return Checked(
-      source: source, owner: owner, bytes: frame.count, work: work, time: time,
-      isRequest: frame.isRequest, result: outcome)
   }
 
   private func result(_ signed: inout SignedStatement?) throws(Rejection) -> Checked.Result {
@@ -142,13 +130,7 @@ public struct Checked: Sendable {
     case refused(Rejection, kind: StatementKind?, signer: ReplicaID?)
   }
 
-  let source: FrameSource
-  let owner: WorkAccount.Owner
-  let bytes: Int
-  /// The estimate for the check, and the time that it took.
-  let work: Micros
-  let time: Micros
-  let isRequest: Bool
+  let label: Inbox.Label
   let result: Result
 
   /// The message of a replica, if the frame has a valid one.

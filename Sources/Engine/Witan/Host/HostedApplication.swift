@@ -28,10 +28,10 @@ package struct HostedApplication: Sendable {
   // MARK: Questions
 
   /// The application's response to a question. Nil if the question needs none, or waits for the
-  /// solver. `sender` returns the account that pays for a request, and `isEndorsed` whether a
+  /// solver. `sender` returns the sender that pays for a request, and `isEndorsed` whether a
   /// quorum has proved it.
   package mutating func respond(
-    to question: Question, sender: (Request) -> WorkAccount.Owner = { _ in .machine(0) },
+    to question: Question, sender: (Request) -> Sender = { _ in .machine(0) },
     isEndorsed: (Request) -> Bool = { _ in false }
   ) -> Response? {
     let failures = failures
@@ -59,7 +59,7 @@ package struct HostedApplication: Sendable {
   }
 
   private mutating func uncheckedResponse(
-    to question: Question, sender: (Request) -> WorkAccount.Owner, isEndorsed: (Request) -> Bool
+    to question: Question, sender: (Request) -> Sender, isEndorsed: (Request) -> Bool
   ) -> Response? {
     switch question {
     case .offer(let request) where awaitsMigration && !request.isDirective:
@@ -99,7 +99,7 @@ package struct HostedApplication: Sendable {
   }
 
   private mutating func offer(
-    _ request: Request, from sender: WorkAccount.Owner, isEndorsed: (Request) -> Bool
+    _ request: Request, from sender: Sender, isEndorsed: (Request) -> Bool
   ) -> Response? {
     guard request.isDirective || latest.admits(request) else { return .declined(request.digest) }
     guard !request.isDirective,

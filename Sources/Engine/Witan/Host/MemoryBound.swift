@@ -8,7 +8,7 @@ package struct MemoryBound: Sendable {
   package var bytes: Int { parts.reduce(0) { $0 + $1.bytes } }
 
   package init(members: Int, parameters: Parameters) {
-    let room = InboxRoom(members: members, parameters: parameters)
+    let room = AdmissionLimits(members: members, parameters: parameters)
     let mempool = Mempool(under: parameters)
 
     // A replica that is behind keeps the decisions of two windows. Incomplete proposals take the
@@ -22,14 +22,18 @@ package struct MemoryBound: Sendable {
 
     // The store copies the pages that it writes. It either saves a checkpoint, or stores fetched
     // pages.
-    add("pages being written", max(StateJob.memoryBytes, 4 * Engine.storeLimit))
+    add("pages being written", max(StateJob.memoryBytes, 4 * StateJobs.storeLimit))
     add("the journal's queue", 2 * parameters.queueBytes)
-    add("waiting requests", mempool.byteLimit + Mempool.countLimit * Self.requestOverhead)
+    add("waiting requests", mempool.byteLimit + AdmissionLimits.requests * Self.requestOverhead)
 
     // Tiny operations take more memory than their frame, up to the limit at which decoding ends.
-    add("frames that wait for a check", room.bytes + CheckingQueue.byteLimit + Bounds.blockBytes)
-    add("queries and answers", Queries.byteLimit + Queries.openLimit * Bounds.queryBytes)
-    add("replies", RecentReplies.byteLimit + ClientConnections.requestLimit * Self.entryBytes)
+    add(
+      "frames that wait for a check",
+      room.replicaBytes + room.clientBytes + 2 * AdmissionLimits.checkedBytes + Bounds.blockBytes)
+    add(
+      "queries and answers",
+      AdmissionLimits.queries.bytes + AdmissionLimits.openQueries * Bounds.queryBytes)
+    add("replies", RecentReplies.byteLimit + AdmissionLimits.requests * Self.entryBytes)
 
     let early = EarlyMessages(peers: 0, parameters: parameters).byteBound
     let served = StateTransfer.breadth * Bounds.chunkBytes

@@ -1,36 +1,29 @@
-extension Replica {
-  /// The maximum number of requests that wait at a replica.
-  package static var waitingLimit: Int { Mempool.countLimit }
-}
-
-/// The requests that wait to be executed: bounded, and fair between clients. The application
+/// The requests that wait to be executed: bounded, and fair between senders. The application
 /// decides their order.
 struct Mempool: Sendable {
-  /// Sixty-four full blocks of the default size.
-  static let countLimit = 16_384
-  /// The limits for the requests that all backups together forward to the leader at once.
-  private static let forwardedAtOnce = (count: 256, bytes: 4 << 20)
-
   private struct Entry: Sendable {
     let request: Request
-    /// The account that pays for it. Nil for the node's own requests.
-    let sender: WorkAccount.Owner?
+    let ticket: FairQueue<Sender?, Digest>.Ticket
+    let arrival: Micros
+    /// The number of late blocks before its arrival.
+    let lateBlocks: Int
     /// The time at which the request arrived, or was admitted by the application.
     var since: Micros
     /// The time that the application needed to admit it, or nil while it is pending.
     var validationTime: Micros?
     /// Whether a block of the current view contains it.
     var isProposed = false
-    /// Whether it should share its block with another sender's request.
-    var yields = false
     /// The number of blocks that had no budget left for it, as its sender's oldest request.
     var passedOver = 0
     var forwardedAt: Micros?
     var proofs = ProofTally()
 
-    /// The sender whose share it takes.
-    var shareOwner: WorkAccount.Owner? { request.isDirective ? nil : sender }
+    /// Nil for directives and the node's own requests, which have a lane of their own.
+    var sender: Sender? { ticket.key }
     var isReady: Bool { validationTime != nil && !isProposed }
+
+    /// The time for which it has waited for the application, or since then.
+    func wait(at now: Micros) -> Micros { now - (arrival + (validationTime ?? 0)) }
   }
 
   /// Requests in order of arrival. Removed ones are nil until the list is compacted.
@@ -39,48 +32,37 @@ struct Mempool: Sendable {
   private var indexes: [Digest: Int] = [:]
   /// In bytes, as counted by `Request.footprint`.
   let byteLimit: Int
-  private var shares: FairShares<PublicKey>
-  /// Keys cost nothing, so senders have shares as well. The room that they leave is for directives.
-  private var senderShares: FairShares<WorkAccount.Owner>
-  /// The requests that the application hasn't admitted or declined yet.
-  private var validating = (count: 0, bytes: 0)
-  /// The size of each sender's admitted requests.
-  private(set) var admittedBytes: [WorkAccount.Owner: Int] = [:]
+  /// The room that each sender takes.
+  private var held = FairQueue<Sender?, Digest>()
+  /// The senders whose new requests are refused, because their oldest one is late.
+  private var overloading: [Sender] = []
+  /// The number of requests that the application hasn't admitted or declined yet.
+  private var validating = 0
   /// The number of requests that could be proposed now.
   private(set) var ready = 0
-  /// The number of those that yield.
-  private(set) var yielding = 0
-  /// An overdue request of the last round, too far back for the single ones that members forward to
-  /// reach it. If it has been proposed since, the leader works through the same queue.
-  private var marker: Digest?
+  /// The longest time that a recently proposed request had waited here: the leader's backlog.
+  private var backlog: (span: Micros, seenAt: Micros) = (0, 0)
+  /// The number of blocks that were executed behind a long backlog.
+  private var lateBlocks = 0
+  private var lastForwarding: Micros = 0
 
   init(under parameters: Parameters = Parameters()) {
-    byteLimit = 2 * parameters.queueBytes
-    shares = FairShares(countLimit: Self.countLimit, byteLimit: byteLimit)
-    senderShares = FairShares(
-      countLimit: Self.countLimit - 256, byteLimit: byteLimit - byteLimit / 16, factor: 3)
+    byteLimit = AdmissionLimits.requestBytes(under: parameters)
   }
 
   var count: Int { indexes.count }
   /// Whether any of the counters that requests raise isn't zero.
   var isCharged: Bool {
-    shares.count != 0 || shares.bytes != 0 || senderShares.count != 0 || validating != (0, 0)
-      || ready != 0 || yielding != 0 || !admittedBytes.isEmpty
+    !held.isEmpty || validating != 0 || ready != 0 || !overloading.isEmpty
   }
-  var bytes: Int { shares.bytes }
-  var hasAdmitted: Bool { count > validating.count }
-
-  func count(of client: PublicKey) -> Int { shares.count(of: client) }
-
-  func count(from sender: WorkAccount.Owner) -> Int { senderShares.count(of: sender) }
+  var bytes: Int { held.size }
+  var hasAdmitted: Bool { count > validating }
 
   subscript(digest: Digest) -> Request? { indexes[digest].flatMap { entries[$0]?.request } }
 
-  /// The account that pays for a request, and whether the leader had to be told of it.
-  func sender(of digest: Digest) -> (owner: WorkAccount.Owner, wasForwarded: Bool)? {
-    guard let entry = indexes[digest].flatMap({ entries[$0] }) else { return nil }
-    return entry.sender.map { ($0, entry.forwardedAt != nil) }
-  }
+  func sender(of digest: Digest) -> Sender? { indexes[digest].flatMap { entries[$0]?.sender } }
+
+  func arrival(of digest: Digest) -> Micros? { indexes[digest].flatMap { entries[$0]?.arrival } }
 
   func isAdmitted(_ digest: Digest) -> Bool {
     indexes[digest].flatMap { entries[$0]?.validationTime } != nil
@@ -90,45 +72,26 @@ struct Mempool: Sendable {
     indexes[digest].flatMap { entries[$0]?.isProposed } ?? false
   }
 
-  /// Adds a request, which the application then has to admit. Returns false if it is already here.
-  mutating func add(
-    _ request: Request, from sender: WorkAccount.Owner? = nil, yields: Bool = false, at now: Micros
-  ) throws(Refusal) -> Bool {
-    guard indexes[request.digest] == nil else { return false }
-    let size = request.footprint
-    let entry = Entry(request: request, sender: sender, since: now, yields: yields)
-    guard shares.refusal(of: size, for: request.client) == nil,
-      entry.shareOwner.flatMap({ senderShares.refusal(of: size, for: $0) }) == nil
-    else { throw .busy }
-    if let sender = entry.shareOwner { senderShares.add(size, of: sender) }
-    shares.add(size, of: request.client)
-    validating = (validating.count + 1, validating.bytes + size)
+  /// Adds a request, which the application then has to admit. Returns the requests that are refused
+  /// as busy: this one, or those of a sender that holds more.
+  mutating func add(_ request: Request, from sender: Sender? = nil, at now: Micros) -> [Request] {
+    guard indexes[request.digest] == nil else { return [] }
+    let sender = request.isDirective ? nil : sender
+    if let sender, overloading.contains(sender) { return [request] }
+    let size = max(request.footprint, byteLimit / AdmissionLimits.requests)
+    let ticket = held.append(request.digest, of: sender, size: size)
+    validating += 1
     indexes[request.digest] = entries.count
-    entries.append(entry)
-    return true
+    entries.append(
+      Entry(request: request, ticket: ticket, arrival: now, lateBlocks: lateBlocks, since: now))
+    var evicted: [Digest] = []
+    while let digest = held.evict(beyond: byteLimit) { evicted.append(digest) }
+    return take(evicted)
   }
 
-  /// Whether requests that take long to admit have more than half of the room.
-  var isCrowded: Bool {
-    validating.count > Self.countLimit / 2 || validating.bytes > byteLimit / 2
-  }
-
-  /// Removes the latest of those requests, if they are too many.
-  mutating func makeRoom() -> Request? { isCrowded ? removeLastPending { _ in true } : nil }
-
-  /// Removes the latest of its client's pending requests, if a new one has no room.
-  mutating func makeRoom(for request: Request) -> Request? {
-    guard validating.count > 0, indexes[request.digest] == nil,
-      shares.refusal(of: request.footprint, for: request.client) != nil
-    else { return nil }
-    return removeLastPending { $0.client == request.client }
-  }
-
-  private mutating func removeLastPending(where matches: (Request) -> Bool) -> Request? {
-    let last = entries.last { $0.map { $0.validationTime == nil && matches($0.request) } ?? false }
-    guard let request = last??.request else { return nil }
-    remove(request.digest)
-    return request
+  private mutating func take(_ digests: [Digest]) -> [Request] {
+    defer { for digest in digests { remove(digest) } }
+    return digests.compactMap { self[$0] }
   }
 
   /// Records that the application has admitted a request. Returns false if it isn't waiting for
@@ -141,11 +104,8 @@ struct Mempool: Sendable {
     }
     entries[index]?.validationTime = now - entry.since
     entries[index]?.since = now
-    validating = (validating.count - 1, validating.bytes - entry.request.footprint)
-    if !entry.isProposed { changeReady(by: 1, for: entry) }
-    if let sender = entry.shareOwner {
-      admittedBytes[sender, default: 0] += entry.request.footprint
-    }
+    validating -= 1
+    if !entry.isProposed { ready += 1 }
     return true
   }
 
@@ -156,25 +116,16 @@ struct Mempool: Sendable {
     guard let index = indexes.removeValue(forKey: digest), let entry = entries[index] else {
       return false
     }
-    let size = entry.request.footprint
-    shares.remove(size, of: entry.request.client)
-    if let sender = entry.shareOwner { senderShares.remove(size, of: sender) }
-    if entry.validationTime == nil {
-      validating = (validating.count - 1, validating.bytes - size)
-    } else if let sender = entry.shareOwner {
-      let left = admittedBytes[sender, default: 0] - size
-      admittedBytes[sender] = left > 0 ? left : nil
+    held.remove(entry.ticket)
+    if !overloading.isEmpty, held.oldest(of: entry.sender) == nil {
+      overloading.removeAll { $0 == entry.sender }
     }
-    if entry.isReady { changeReady(by: -1, for: entry) }
+    if entry.validationTime == nil { validating -= 1 }
+    if entry.isReady { ready -= 1 }
     entries[index] = nil
     while entries.count > head, case .some(nil) = entries.last { entries.removeLast() }
     if index == head || entries.count > 2 * count + 1_024 { compact() }
     return true
-  }
-
-  private mutating func changeReady(by step: Int, for entry: Entry) {
-    ready += step
-    if entry.yields { yielding += step }
   }
 
   /// Runs rarely enough to take constant time per request.
@@ -186,6 +137,56 @@ struct Mempool: Sendable {
     for (index, entry) in entries.enumerated() {
       if let entry { indexes[entry.request.digest] = index }
     }
+  }
+
+  // MARK: Overload
+
+  /// A block has served these senders. Returns the requests that have waited too long for a
+  /// proposal, because of their sender's own load or the number of senders. A request that waits
+  /// for another reason, such as a view change, stays.
+  mutating func shed(afterServing senders: [Sender], at now: Micros) -> [Request] {
+    if backlog(at: now) >= AdmissionLimits.longWait { lateBlocks += 1 }
+    var late: [Digest] = []
+    for case let entry? in entries[head...] {
+      guard now - entry.arrival >= AdmissionLimits.longestWait else { break }
+      guard let sender = entry.sender, entry.isReady,
+        entry.wait(at: now) >= AdmissionLimits.longestWait,
+        senders.contains(sender) || lateBlocks - entry.lateBlocks >= AdmissionLimits.lateBlocks
+      else { continue }
+      late.append(entry.request.digest)
+    }
+    let refused = take(late)
+    overloading = Set(overloading + senders).sorted().filter {
+      !waiting(of: $0, for: AdmissionLimits.longWait, at: now, where: \.isReady).isEmpty
+    }
+    return refused
+  }
+
+  /// It fades, because a light sender's short wait doesn't show that it has ended.
+  private func backlog(at now: Micros) -> Micros {
+    min(backlog.span, AdmissionLimits.longestWait) - (now - backlog.seenAt) / 2
+  }
+
+  /// The solver has judged a request. Returns those of its sender that have waited too long for it.
+  mutating func shed(afterJudging digest: Digest, at now: Micros) -> [Request] {
+    guard let sender = sender(of: digest) else { return [] }
+    return take(
+      waiting(of: sender, for: AdmissionLimits.longestWait, at: now) {
+        $0.validationTime == nil && !$0.isProposed && $0.proofs.statements.isEmpty
+      })
+  }
+
+  private func waiting(
+    of sender: Sender, for span: Micros, at now: Micros, where matches: (Entry) -> Bool
+  ) -> [Digest] {
+    var found: [Digest] = []
+    for digest in held.items(of: sender) {
+      guard let entry = indexes[digest].flatMap({ entries[$0] }), now - entry.arrival >= span else {
+        break
+      }
+      if entry.wait(at: now) >= span, matches(entry) { found.append(digest) }
+    }
+    return found
   }
 
   // MARK: Claims
@@ -220,9 +221,9 @@ struct Mempool: Sendable {
       return (time, index)
     }
     var size = 0
-    return due.sorted(by: <).prefix(1 + Self.forwardedAtOnce.count / members).compactMap {
+    return due.sorted(by: <).prefix(1 + AdmissionLimits.forwarded.count / members).compactMap {
       _, index in
-      guard size <= Self.forwardedAtOnce.bytes / members, let entry = entries[index] else {
+      guard size <= AdmissionLimits.forwarded.bytes / members, let entry = entries[index] else {
         return nil
       }
       size += entry.request.footprint
@@ -235,15 +236,18 @@ struct Mempool: Sendable {
   // MARK: Proposals
 
   /// Marks the requests of a block as proposed. Returns those that were ready.
-  mutating func recordProposed(_ digests: some Sequence<Digest>) -> [Request] {
+  mutating func recordProposed(_ digests: some Sequence<Digest>, at now: Micros) -> [Request] {
     var taken: [Request] = []
     for digest in digests {
       guard let index = indexes[digest], let entry = entries[index], !entry.isProposed else {
         continue
       }
       if entry.isReady {
-        changeReady(by: -1, for: entry)
+        ready -= 1
         taken.append(entry.request)
+        if entry.forwardedAt == nil, entry.wait(at: now) >= backlog(at: now) {
+          backlog = (entry.wait(at: now), now)
+        }
       }
       entries[index]?.isProposed = true
     }
@@ -260,7 +264,7 @@ struct Mempool: Sendable {
       }
       entries[index]?.isProposed = false
       guard entry.validationTime != nil else { continue }
-      changeReady(by: 1, for: entry)
+      ready += 1
       clients.insert(entry.request.client)
     }
     guard !clients.isEmpty else { return [] }
@@ -273,7 +277,7 @@ struct Mempool: Sendable {
   /// An executed block had no budget left for these requests. Returns the requests that are ready
   /// again.
   mutating func recordPassedOver(_ digests: [Digest], at now: Micros) -> [Request] {
-    var senders: Set<WorkAccount.Owner?> = []
+    var senders: Set<Sender?> = []
     for index in digests.compactMap({ indexes[$0] }).sorted() {
       if senders.insert(entries[index]?.sender).inserted { entries[index]?.passedOver += 1 }
       // The leader hasn't withheld it.
@@ -313,8 +317,10 @@ struct Mempool: Sendable {
 
   /// Finds requests that have waited for a proposal for at least `span`, oldest first. They are
   /// forwarded, and again after `again`, since they may have been lost or the leader may have
-  /// restarted. All members together forward no more than a leader can check. While the
-  /// leader has no free slot, or works through the same queue, one request is enough.
+  /// restarted. All members together forward no more than a leader can check.
+  ///
+  /// A leader that works through a backlog most likely has the requests, and copies would add to
+  /// its load. So they wait longer, and behind a long backlog only one is forwarded now and then.
   ///
   /// Requests for which `isVoid` returns true can't run any more, and are removed.
   mutating func overdue(
@@ -324,34 +330,31 @@ struct Mempool: Sendable {
     var overdue = OverdueRequests()
     var void: [Digest] = []
     var size = 0
-    var unforwarded = 0
-    let isMoving = marker.take().map { indexes[$0] == nil || isProposed($0) } ?? false
-    let most = isLeaderBusy || isMoving ? 1 : Self.forwardedAtOnce.count / members
+    let patience = hasProgress ? min(backlog(at: now) * 2, AdmissionLimits.longWait) : 0
+    let again = hasProgress ? max(again, AdmissionLimits.longWait) : again
+    let isOverloaded = patience == AdmissionLimits.longWait
+    if isOverloaded, now - lastForwarding < patience { return (overdue, void) }
+    let most = isLeaderBusy || isOverloaded ? 1 : AdmissionLimits.forwarded.count / members
     for index in entries.indices.dropFirst(head) {
-      guard let entry = entries[index], entry.isReady, now - entry.since >= span else { continue }
+      guard let entry = entries[index], entry.isReady, now - entry.since >= span + patience,
+        !isOverloaded || !overloading.contains(where: { $0 == entry.sender })
+      else { continue }
       guard !isVoid(entry.request) else {
         void.append(entry.request.digest)
         continue
       }
-      // Under load it most likely waits in the leader's inbox, and a large copy would add to the
-      // load.
-      let grace = Micros(UInt64(max(0, entry.request.footprint - 4_096))) * 64
-      if hasProgress, now - entry.since < span + min(grace, .seconds(4)) { continue }
       let isDue = entry.forwardedAt.map { now - $0 >= again } ?? true
       let hasRoom =
         overdue.requests.isEmpty
         || (overdue.requests.count < most
-          && size + entry.request.footprint <= Self.forwardedAtOnce.bytes / members)
+          && size + entry.request.footprint <= AdmissionLimits.forwarded.bytes / members)
       if isDue, hasRoom {
         size += entry.request.footprint
         overdue.requests.append(entry.request)
         entries[index]?.forwardedAt = now
+        lastForwarding = now
       }
-      guard entries[index]?.forwardedAt != nil else {
-        unforwarded += 1
-        if unforwarded <= 2 * members { marker = entry.request.digest }
-        continue
-      }
+      guard entries[index]?.forwardedAt != nil else { continue }
       overdue.isOverdue = true
       overdue.validationTime = max(overdue.validationTime, entry.validationTime ?? 0)
     }

@@ -21,16 +21,7 @@ public struct QueryJob: Sendable {
   }
 
   /// Answers the query. Can run on any thread, so that slow queries don't delay votes.
-  ///
-  /// With a monotonic `clock`, the client is charged for the measured time, and otherwise for an
-  /// estimate.
-  public func answer(clock: () -> Duration = { .zero }) -> HostEvent {
-    let began = clock()
-    let response = response
-    guard case .answered(let ticket, var result) = response else { return .response(response) }
-    result.time = Micros(clock() - began)
-    return .response(.answered(ticket, result))
-  }
+  public func answer() -> HostEvent { .response(response) }
 
   var response: Response {
     let result = if let checkpoint { result(under: checkpoint) } else { latestResult }

@@ -77,8 +77,6 @@ public struct ExecutionResult: Sendable {
   /// The reason why the application couldn't adopt new parameters.
   var failure: String?
   var alarmFailures: [String] = []
-  /// The time that an ``ExecutionJob`` took.
-  var time: Micros?
 
   package init(sequence: SequenceNumber, results: [[UInt8]]) {
     self.sequence = sequence
@@ -93,9 +91,6 @@ public struct QueryTicket: Hashable, Sendable {
   public let query: Digest
   /// The connection on which the query arrived. No other gets the answer.
   let connection: UInt64
-  /// The machine that pays for the query, and the work that was expected of it.
-  var machine: UInt64 = 0
-  var expectedWork: Micros = 0
   /// Whether a checkpoint answers without a proof.
   var isAttested = false
   /// The epoch in which the query arrived.
@@ -109,21 +104,19 @@ public struct QueryResult: Sendable {
   public let sequence: SequenceNumber
   /// For a certified read, the proof of the result against the root of the checkpoint's state.
   public let proof: [UInt8]
-  /// The estimated size of the rows that were read, and of the answer and its proof.
+  /// The cost of the rows that were read, and of the answer and its proof.
   private(set) var cost: Int
-  /// The time that the answer took, if it was measured.
-  var time: Micros = 0
 
   package init(outcome: Outcome, at sequence: SequenceNumber, proof: [UInt8] = []) {
     self.outcome = outcome
     self.sequence = sequence
     self.proof = proof
-    cost = proof.count
-    if case .result(let answer) = outcome { cost += answer.count }
+    cost = 1 + proof.count / Meter.unitBytes
+    if case .result(let answer) = outcome { cost += answer.count / Meter.unitBytes }
   }
 
   init(_ answer: [UInt8]?, at sequence: SequenceNumber, cost: Int = 0) {
     self.init(outcome: answer.map { .result($0) } ?? .refused(.declined), at: sequence)
-    self.cost += cost * Meter.spaceStep
+    self.cost += cost
   }
 }

@@ -33,8 +33,8 @@ extension Host {
     let resources: KeyValuePairs<String, Bool> = [
       "the shares of requests": engine.mempool.count == 0 && engine.mempool.isCharged,
       "the shares of early messages": replica.early.count == 0 && replica.early.byteCount != 0,
-      "the inbox": engine.checks.inbox?.bytes ?? 0 != 0,
-      "the checks in progress": engine.checks.inProgress != 0,
+      "the inbox": engine.inbox.bytes != 0,
+      "the checks in progress": engine.inbox.isChecking,
       "the open queries": engine.queries.count != 0,
       "the reads of pages": engine.reads.count != 0,
       "the postponed questions": !engine.postponed.isEmpty,
@@ -44,8 +44,9 @@ extension Host {
       "the awaited verdicts": replica.awaitedVerdicts.contains {
         !replica.window.isDecided($0.sequence)
       },
-      "the unsaved checkpoints": !engine.unsaved.isEmpty || replica.execution.unsaved != 0,
-      "the store's worker": engine.job != .none,
+      "the unsaved checkpoints": !engine.stateJobs.unsaved.isEmpty
+        || replica.execution.unsaved != 0,
+      "the store's worker": engine.stateJobs.job != .none,
       "the state transfer": replica.transfer.isActive,
       "the bytes that wait for the journal": engine.gate.waitingBytes != 0,
     ]
@@ -76,16 +77,16 @@ extension Engine {
       UInt64(parameters.sessionLimit) + (2 * parameters.window + 1)
       * UInt64(parameters.blockRequestLimit) * UInt64(1 + Bounds.replyBytes / 4_096)
     return ResourceUsage(counts: [
-      .init("waiting requests", mempool.count, atMost: UInt64(Mempool.countLimit)),
+      .init("waiting requests", mempool.count, atMost: UInt64(AdmissionLimits.requests)),
       .init("bytes of waiting requests", mempool.bytes, atMost: UInt64(mempool.byteLimit)),
-      .init("accounts", accounts.all.count, atMost: 2 * UInt64(WorkAccounts.limit)),
+      .init("senders", statistics.senders.count, atMost: UInt64(AdmissionLimits.countedSenders)),
       .init("bytes of replies", recentReplies.bytes, atMost: UInt64(RecentReplies.byteLimit)),
       .init(
-        "awaited replies", connections.awaitedReplies, atMost: UInt64(connections.openRequests)),
+        "awaited replies", connections.awaitedReplies, atMost: UInt64(AdmissionLimits.requests)),
       .init("early messages", early.count, atMost: peers * 3 * parameters.window),
       .init("bytes of one peer's early messages", early.byteCount, atMost: UInt64(early.byteBound)),
       .init("sessions", Int(clamping: sessions.count), atMost: sessionBound),
-      .init("unsaved checkpoints", unsaved.count, atMost: 2),
+      .init("unsaved checkpoints", stateJobs.unsaved.count, atMost: 2),
       .init("blocks", blocks.count, atMost: (2 * peers + 6) * parameters.window),
       .init("bytes of blocks", bytes, atMost: 2 * slots * UInt64(parameters.blockByteLimit)),
       .init("bytes that wait for the journal", gate.waitingBytes, atMost: UInt64(gate.byteLimit)),

@@ -9,6 +9,8 @@ enum SystemKey: UInt8 {
   case session
   /// Followed by a sequence and a client's key, without a value: the sessions by their last use.
   case use
+  /// Followed by a key, without a value: a directive of this key has run.
+  case officer
 
   var bytes: [UInt8] { [rawValue] }
 }
@@ -32,6 +34,9 @@ extension StateMap {
 /// A full table evicts the session that was idle longest, and raises the *floor* above the expiry
 /// of all requests that ran in it. Without a session, a request runs only if its expiry isn't below
 /// the floor. So no request runs twice, and a newly signed one is never refused.
+///
+/// An approval may be signed offline, and strangers must not void it meanwhile. So a session in
+/// which a directive has run is never evicted, and directives need no floor.
 struct SessionTable: Sendable {
   /// The treatment of a request at a sequence.
   enum Treatment: Equatable {
@@ -96,7 +101,9 @@ struct SessionTable: Sendable {
       guard session.request == request.digest else { return .refused(.stale) }
       return .repeated(session.outcome, at: session.sequence)
     }
-    guard request.expiry >= session?.floor ?? floor else { return .refused(.forgotten) }
+    guard request.expiry >= session?.floor ?? floor || request.isDirective else {
+      return .refused(.forgotten)
+    }
     guard request.expiry >= sequence,
       request.expiry.distance(after: sequence) <= parameters.sessionHorizon
     else { return .refused(.expired) }
@@ -120,6 +127,7 @@ struct SessionTable: Sendable {
     count += session.weight
     state.put(key, session.encoded)
     state.put(Self.key(ofUse: sequence, by: client), [])
+    if request.isDirective { state.put(SystemKey.officer.bytes + client, []) }
   }
 
   /// Evicts the sessions beyond the limit. Called before each block is executed.
@@ -132,11 +140,13 @@ struct SessionTable: Sendable {
     var uses = state.entries(from: SystemKey.use.bytes, below: end)
     while count > parameters.sessionLimit {
       guard let use = try? uses.nextKey() else { return }
-      let key = Self.key(ofSession: use.suffix(PublicKey.byteCount))
+      state.put(use, nil)
+      let client = use.suffix(PublicKey.byteCount)
+      guard (try? state.value(of: SystemKey.officer.bytes + client)) == nil else { continue }
+      let key = Self.key(ofSession: client)
       let session: Session? = state.record(key)
       if let session { floor = max(floor, session.lastExpiry.next) }
       state.put(key, nil)
-      state.put(use, nil)
       count = count - min(count, session?.weight ?? 1)
     }
   }

@@ -37,8 +37,6 @@ enum Effect: Sendable {
 struct Effects: Sendable {
   private(set) var list: [Effect] = []
   var hasReports = true
-  /// Set when the replica refuses a message, even if reports aren't wanted.
-  var hasRefused = false
   /// The number of effects that were removed by `next`.
   private var taken = 0
 

@@ -47,11 +47,16 @@ package enum Timer: UInt8, CaseIterable, Sendable {
 
 /// The requests that wait to be ordered at this replica.
 struct Demand: Equatable, Sendable {
+  struct Lead: Equatable, Sendable {
+    var count = Int(Int32.max)
+    var bytes = Int(Int32.max)
+  }
+
   var hasRequests = false
   /// The number of requests that could be proposed now.
   var ready = 0
-  /// Whether all of those come from heavy senders, and should wait for a request of a light one.
-  var canWait = false
+  /// The size of a block, and that of the unexecuted ones from which the leader waits.
+  var lead = Lead()
   /// Whether the leader hasn't proposed a request that was forwarded to it.
   var isOverdue = false
   /// Whether a block is due although it may be empty: see `EmptyBlocks`.

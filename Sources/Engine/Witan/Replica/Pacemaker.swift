@@ -92,6 +92,8 @@ struct Pacemaker: Sendable {
   /// number of light members may claim to have the block, and withhold it.
   func widened(_ count: Int) -> Int { count << min(roundsWithoutProgress, 16) }
 
+  var isRepairSlow: Bool { roundsWithoutProgress >= Self.roundsAtOnce / 2 }
+
   // MARK: Measuring
 
   /// Records a member's answer to a probe. Repeated and overtaken answers don't count.

@@ -94,6 +94,13 @@ extension Replica {
       || window.undecidedBytes + block.footprint <= parameters.windowBytes / 8
   }
 
+  /// The same for the leader's next block, for which it leaves half of that size. A proposal that
+  /// the backups drop comes again only after a pause.
+  mutating func backupsHaveRoom(at sequence: SequenceNumber) -> Bool {
+    sequence.distance(after: firstUndecided) <= parameters.window / 8
+      || window.undecidedBytes <= parameters.windowBytes / 16
+  }
+
   /// Assigns a block to its slot in this view. From now on only votes for this block count.
   mutating func setProposal(
     _ header: BlockHeader, signature: Signature, _ state: Slot.Proposal.State

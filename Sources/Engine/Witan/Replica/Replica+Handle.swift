@@ -131,12 +131,10 @@ extension Replica {
     }
   }
 
-  /// Reports a refused message, and charges the replica that delivered it. If another replica
-  /// relayed it, the `Inbox` charges that one.
+  /// Reports a refused message, and charges its signer, unless another replica has relayed it.
   mutating func reject(
     _ message: Verified<Message>, _ rejection: Rejection, into effects: inout Effects
   ) {
-    effects.hasRefused = true
     let signed = message.value.signed
     // The relaying replica may know only one of two conflicting statements, and may have been asked
     // for it.

@@ -77,18 +77,37 @@ extension Replica {
     }
     let gathers =
       parameters.batchDelay > .zero && proposer.demand.ready < count
-      && (index > firstUndecided || proposer.demand.canWait)
+      && index > firstUndecided
     if gathers, proposer.isWaiting { return }
     if gathers, !proposer.hasWaited {
       proposer.hasWaited = true
       wait(for: Micros(parameters.batchDelay))
       return
     }
+    guard isCloseToExecution(at: index), backupsHaveRoom(at: index) else { return }
     proposer.isWaiting = false
     timers.cancel(.propose)
     proposer.hasWaited = false
     proposer.isAsking = true
-    effects.append(.ask(.assemble(count: count, bytes: Int(parameters.blockByteLimit))))
+    let lead = proposer.demand.lead
+    let bytes = min(Int(parameters.blockByteLimit), lead.bytes)
+    effects.append(.ask(.assemble(count: min(count, lead.count), bytes: bytes)))
+  }
+
+  /// One block can always be agreed on while another is executed.
+  private func isCloseToExecution(at sequence: SequenceNumber) -> Bool {
+    var blocks = 0
+    var left = proposer.demand.lead
+    for raw in max(window.low, executed).next.rawValue..<sequence.rawValue {
+      let slot = window[SequenceNumber(raw)]
+      guard let block = slot.decidedBlock ?? slot.proposedBlock, !block.requests.isEmpty else {
+        continue
+      }
+      blocks += 1
+      left.count -= block.requests.count
+      left.bytes -= block.footprint
+    }
+    return blocks < 2 || left.count > 0 && left.bytes > 0
   }
 
   private mutating func wait(for span: Micros) {

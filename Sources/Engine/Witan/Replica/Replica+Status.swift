@@ -88,6 +88,15 @@ extension Replica {
       >= pacemaker.retransmission
   }
 
+  /// A replica that is only slow would get each block twice, and become slower. One that has lost
+  /// something asks one member, and a few if that doesn't help.
+  private var helpers: UInt8 {
+    let isAdvancing =
+      execution.inFlight != nil || execution.unsaved >= 2
+      || pacemaker.hasExecuted && now - pacemaker.progressAt < pacemaker.retransmission && !isBehind
+    return isAdvancing && phase == .active ? 0 : pacemaker.isRepairSlow ? 4 : 1
+  }
+
   /// Whether other replicas are known to be ahead.
   @inline(__always)
   var isBehind: Bool {
@@ -112,7 +121,8 @@ extension Replica {
       .status,
       StatusBody(
         isChangingView: phase == .changingView, stable: stable?.sequence ?? 0,
-        held: held, firstSeat: UInt32(firstSeat), probe: probe, standing: standing, time: timeOfDay,
+        held: held, firstSeat: UInt32(firstSeat), helpers: helpers, probe: probe,
+        standing: standing, time: timeOfDay,
         unheard: standings.unheard),
       view: view,
       sequence: probe.isAnswer ? furthestExecuted : execution.executed)
@@ -168,7 +178,7 @@ extension Replica {
     }
     if statement.view < view || status.body.isChangingView {
       helpIntoView(of: status, seat: seat, into: &effects)
-    } else if statement.view == view, phase == .active {
+    } else if statement.view == view, phase == .active, status.body.helpers > 0 {
       repeatVotes(missingFrom: status, above: served, seat: seat, into: &effects)
     }
     repeatCheckpointVotes(missingFrom: status, seat: seat, into: &effects)
@@ -207,7 +217,7 @@ extension Replica {
   ) -> SequenceNumber {
     let peer = status.signer
     let executed = status.statement.sequence
-    if let own = ownSeat, !status.body.asksForBlocks(of: own, among: members.count) {
+    if let own = ownSeat, !status.body.asksForBlocks(of: own, for: seat, among: members.count) {
       return execution.executed
     }
     guard window.isDecided(executed.next) else {

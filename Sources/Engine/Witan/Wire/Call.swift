@@ -5,6 +5,9 @@ public enum Call: Equatable, Sendable, Canonical {
 
   private static let queryTag: UInt8 = 33
 
+  /// Whether a frame claims to be a query.
+  static func isQuery(_ frame: [UInt8]) -> Bool { frame.count > 1 && frame[1] == queryTag }
+
   /// A request has the same bytes as when a replica forwards it.
   public func encode(to writer: inout ByteWriter) {
     writer.write(ByteWriter.formatVersion)

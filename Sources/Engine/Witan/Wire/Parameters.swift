@@ -27,8 +27,8 @@ public struct Parameters: Hashable, Sendable, Canonical {
   public var minimumViewTimeout: Duration = .milliseconds(200)
   /// The maximum view time-out, however slow the network is and however many views have failed.
   public var maximumViewTimeout: Duration = .seconds(120)
-  /// The longest time that a leader gathers requests while its previous block is undecided, or
-  /// while it has only those of a flood. An idle network never waits.
+  /// The longest time that a leader gathers requests while its previous block is undecided.
+  /// An idle network never waits.
   public var batchDelay: Duration = .milliseconds(20)
   /// The time after a write at which the leader adds an empty block, so that the write can be read
   /// with a proof, and its events are delivered. With 0, these wait for the checkpoint interval,

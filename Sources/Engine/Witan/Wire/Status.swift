@@ -22,6 +22,9 @@ public struct StatusBody: StatementBody {
   public let held: UInt64
   /// The first of the successive seats that receive this status.
   package let firstSeat: UInt32
+  /// The number of those seats that should send the blocks that it lacks. It is zero while the
+  /// replica advances, which then asks for no votes either.
+  package let helpers: UInt8
   package let probe: Probe
   /// The sender's time of day. Only reports of health use it.
   public let time: Timestamp
@@ -31,7 +34,7 @@ public struct StatusBody: StatementBody {
 
   package init(
     isChangingView: Bool, stable: SequenceNumber, held: UInt64, firstSeat: UInt32 = 0,
-    probe: Probe = Probe(), standing: Standing = .voting, time: Timestamp = 0,
+    helpers: UInt8 = 1, probe: Probe = Probe(), standing: Standing = .voting, time: Timestamp = 0,
     unheard: [ReplicaID] = []
   ) {
     self.unheard = unheard
@@ -41,6 +44,7 @@ public struct StatusBody: StatementBody {
     self.stable = stable
     self.held = held
     self.firstSeat = firstSeat
+    self.helpers = helpers
     self.probe = probe
   }
 
@@ -48,12 +52,10 @@ public struct StatusBody: StatementBody {
   package static let seatsAsked = 16
   static let unheardLimit = 64
 
-  /// Whether a member should answer with whole blocks. Only three or four do: otherwise a replica
-  /// that was offline would receive each block from every member.
-  func asksForBlocks(of seat: Seat, among members: Int) -> Bool {
-    let asked = min(members, Self.seatsAsked)
-    let index = (seat.index + members - Int(firstSeat) % members) % members
-    return index < asked && index.isMultiple(of: max(1, asked / 3))
+  /// Whether a member is among the helpers. The asker's own seat doesn't count.
+  func asksForBlocks(of seat: Seat, for asker: Seat, among members: Int) -> Bool {
+    func place(_ seat: Seat) -> Int { (seat.index + members - Int(firstSeat) % members) % members }
+    return place(seat) - (place(asker) < place(seat) ? 1 : 0) < helpers
   }
 
   public func encode(to writer: inout ByteWriter) {
@@ -61,6 +63,7 @@ public struct StatusBody: StatementBody {
     writer.write(stable)
     writer.write(held)
     writer.write(firstSeat)
+    writer.write(helpers)
     writer.write(probe.nonce)
     writer.write(probe.sentAt)
     writer.write(probe.isAnswer)
@@ -74,6 +77,7 @@ public struct StatusBody: StatementBody {
     stable = try SequenceNumber(from: &reader)
     held = try reader.readUInt64()
     firstSeat = try reader.readUInt32()
+    helpers = try reader.readUInt8()
     probe = try Probe(
       nonce: reader.read(), sentAt: reader.read(), isAnswer: reader.readFlag("probe"))
     let tag = try reader.readUInt8()

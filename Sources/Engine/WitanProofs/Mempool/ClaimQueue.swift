@@ -1,7 +1,7 @@
 import Witan
 
 /// The order in which a replica proposes requests. Requests with claims are ordered by descending
-/// difficulty; others take turns by client.
+/// difficulty; others take turns by sender.
 ///
 /// A claim that was skipped too often goes first. Flooding the network with difficult claims
 /// therefore delays easy ones only for a bounded time, and can't make replicas suspect the leader.
@@ -48,7 +48,7 @@ public struct ClaimQueue: Sendable {
   /// The number of blocks in which a claim can be skipped.
   static let maximumWait: UInt64 = 8
 
-  private var others = ClientTurns()
+  private var others = FairRequestQueue()
   /// The consensus core limits the number of requests, and removes obsolete ones.
   private var claims: [Digest: Entry] = [:]
   private var arrivals: UInt64 = 0
@@ -62,7 +62,7 @@ public struct ClaimQueue: Sendable {
 
   public var waiting: Int { claims.count { !$1.isTaken } }
 
-  public mutating func append(_ request: Request, from sender: WorkAccount.Owner, weight: Weight) {
+  public mutating func append(_ request: Request, from sender: Sender, weight: Weight) {
     guard weight.difficulty > 0 else { return others.append(request, from: sender) }
     arrivals += 1
     let entry = Entry(weight: weight, bytes: request.footprint, arrival: arrivals, turn: turn)
@@ -73,6 +73,8 @@ public struct ClaimQueue: Sendable {
     for digest in digests { claims[digest] = nil }
     others.remove(digests)
   }
+
+  public mutating func charge(_ cost: Int, to sender: Sender) { others.charge(cost, to: sender) }
 
   /// Takes the next requests. Claims and other requests alternate in taking the first half; the
   /// rest is filled with whatever waits.

@@ -40,6 +40,21 @@ package struct MetricsText {
     add("gauge", name, help, body)
   }
 
+  /// `counts` has a number for each bound, and then that of the longer spans.
+  package mutating func histogram(
+    _ name: String, _ help: String, bounds: [Micros], counts: [UInt64], sum: Micros
+  ) {
+    add("histogram", name, help) { family in
+      var total: UInt64 = 0
+      for (bound, count) in zip(bounds.map(\.inSeconds.shortDescription) + ["+Inf"], counts) {
+        total += count
+        family.add("\(total)", [("le", bound)], suffix: "_bucket")
+      }
+      family.add(sum.inSeconds.shortDescription, [], suffix: "_sum")
+      family.add("\(total)", [], suffix: "_count")
+    }
+  }
+
   /// Adds quantiles of the spans in memory, with the sum and number of all spans.
   mutating func summary(
     _ name: String, _ help: String, of spans: [Micros], sum: Micros, count: UInt64

@@ -85,7 +85,7 @@ public struct ReplicaRecorder: Sendable {
       record(
         event: .mempoolChanged(
           requests: UInt64(clamping: gauges.waiting),
-          permille: gauges.waiting * 1_000 / Replica.waitingLimit), by: actor)
+          permille: gauges.waiting * 1_000 / AdmissionLimits.requests), by: actor)
     }
     if let view = gauges.awaited, view != before.awaited {
       record(event: .viewAwaited(view), by: actor)

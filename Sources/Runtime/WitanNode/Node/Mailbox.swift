@@ -37,7 +37,11 @@ final class Mailbox: Sendable {
   /// Waits for a moment if there are too many bytes.
   func append(_ events: [TransportEvent]) {
     let bytes = events.reduce(0) { sum, event in
-      if case .frame(let frame, _) = event { sum + frame.count + InboxRoom.overhead } else { sum }
+      if case .frame(let frame, _) = event {
+        sum + frame.count + AdmissionLimits.frameOverhead
+      } else {
+        sum
+      }
     }
     let isAdded = state.wait(until: SystemClock.uptime + Self.patience) { state -> Bool? in
       guard state.bytes < Self.byteLimit || state.isClosed else { return nil }

@@ -6,12 +6,12 @@ extension NetworkHealth {
   init(seenBy host: borrowing Host, with status: NodeStatus) {
     let replica = host.replica
     let members = replica.currentMembers
-    let accounts = host.accounts
+    let senders = host.engine.statistics.senders
     var reports: [ReplicaID: Report] = [:]
     for (peer, standing, unheard) in replica.peerStandings where status.connected.contains(peer) {
       reports[peer] = Report(
         Standing(standing), unheard: unheard,
-        clockOffset: accounts[.replica(peer)]?.clockOffset ?? .zero)
+        clockOffset: senders[.replica(peer)]?.clockOffset ?? .zero)
     }
     let own: Standing =
       status.votes

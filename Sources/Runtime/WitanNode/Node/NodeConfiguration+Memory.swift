@@ -33,3 +33,24 @@ extension NodeConfiguration {
     return bound
   }
 }
+
+/// The connections that a node's HTTP ports accept.
+struct HTTPConnections: Hashable, Sendable {
+  var all = 0
+  var carryingRequests = 0
+
+  /// Each has a thread, a parsed body and an answer. A gateway holds a request as it was received,
+  /// decoded and passed on.
+  func bytes(requestByteLimit: Int) -> Int {
+    all * (512 << 10) + carryingRequests * 3 * requestByteLimit
+  }
+}
+
+extension Node {
+  package func countInMemoryBound(http connections: Int, carryingRequests: Bool = false) {
+    published.update {
+      $0.http.all += connections
+      if carryingRequests { $0.http.carryingRequests += connections }
+    }
+  }
+}

@@ -49,7 +49,10 @@ public struct NodeStatus: Sendable {
   public internal(set) var alarmProblem: String?
   /// The bytes of memory that the node needs at most under the present members and parameters. The
   /// page cache, the solver's workers and the HTTP service aren't included.
-  public internal(set) var memoryBound = 0
+  public var memoryBound: Int { ownMemoryBound + http.bytes(requestByteLimit: requestByteLimit) }
+  var ownMemoryBound = 0
+  var http = HTTPConnections()
+  package internal(set) var requestByteLimit = 0
   public internal(set) var metrics = NodeMetrics()
 }
 

@@ -29,8 +29,7 @@ final class ReplicaLoop {
   private let states: WorkerPool
   /// Reads pages for peers.
   private let readers: WorkerPool
-  /// Answers queries, which may read many rows. A machine with expensive ones occupies only one
-  /// thread.
+  /// Answers queries, which may read many rows.
   private let answerers: WorkerPool
   private let checkers: WorkerPool
   private let executor: WorkerPool
@@ -53,10 +52,6 @@ final class ReplicaLoop {
   private var healthDue: Micros = 0
   /// The block of the certified state that readers can get.
   private var certified: SequenceNumber?
-  /// The frames that the host has dropped in this turn.
-  private var dropped: [(source: FrameSource, bytes: Int)] = []
-
-  private static let clock: @Sendable () -> Duration = { Duration(SystemClock.uptime) }
 
   init(
     _ host: Host, _ worker: StateWorker<PatientStorage>,
@@ -179,14 +174,10 @@ final class ReplicaLoop {
       _ = questions.charge(NodeQuestion.surcharge(for: answer), at: SystemClock.uptime)
       outgoing.append(OutgoingFrame(answer, to: .client(connection)))
     case .frame(let frame, let source):
-      if case .replica = source, host.engine.isStalled {
-        metrics.droppedFrames += 1
-      } else {
-        metrics.receivedFrames += 1
-      }
-      let before = host.engine.droppedFrames
+      metrics.receivedFrames += 1
+      let before = host.engine.statistics.droppedFrames
       host.handle(.frame(frame, from: source), at: SystemClock.now)
-      if host.engine.droppedFrames != before { dropped.append((source, frame.count)) }
+      metrics.droppedFrames += host.engine.statistics.droppedFrames - before
     case .clientJoined(let connection, let machine):
       host.handle(.clientJoined(connection, machine: machine), at: SystemClock.now)
     case .clientLeft(let connection): host.handle(.clientLeft(connection), at: SystemClock.now)
@@ -248,7 +239,6 @@ final class ReplicaLoop {
   }
 
   private func flush() {
-    if !dropped.isEmpty { transport.slowDown(after: exchange(&dropped, with: [])) }
     guard !outgoing.isEmpty else { return }
     metrics.sentFrames += UInt64(outgoing.count)
     transport.send(exchange(&outgoing, with: []))
@@ -304,12 +294,12 @@ final class ReplicaLoop {
     case .send(let message, let replica): send(message, to: replica)
     case .reply(let reply, let connections): send(reply.encoded, over: connections)
     case .answer(let answer, let connections): send(answer.encoded, over: connections)
-    case .check(let frame): handle(frame.checked(clock: Self.clock))
+    case .check(let frame): handle(frame.checked())
     case .checkInBackground(let frames):
       checkers.submit { [mailbox] in
-        mailbox.append(.checked(frames.map { $0.checked(clock: Self.clock) }))
+        mailbox.append(.checked(frames.map { $0.checked() }))
       }
-    case .query(let job): submit(to: answerers) { job.answer(clock: Self.clock) }
+    case .query(let job): submit(to: answerers) { job.answer() }
     case .solve(let run): solver?.begin(run) { [mailbox] in mailbox.append(.host($0)) }
     case .ask(let question): ask(question)
     case .report(let report): record(report)
@@ -320,7 +310,7 @@ final class ReplicaLoop {
   private func ask(_ question: Question) {
     if case .execute(let execution) = question {
       guard let job = host.begin(execution) else { return }
-      return executor.submit { [mailbox] in mailbox.append(.executed(job.run(clock: Self.clock))) }
+      return executor.submit { [mailbox] in mailbox.append(.executed(job.run())) }
     }
     guard let response = host.respond(to: question) else { return }
     if case .validate(let block) = question, case .validated(_, .invalid) = response {

@@ -57,8 +57,9 @@ struct Admission {
     transport.limitFrames(to: limits)
 
     let bound = memoryBound(members, replica.followers.count, replica.parameters).bytes
-    guard bound != published.status.memoryBound else { return }
-    published.update { $0.memoryBound = bound }
-    log(.info, "the node needs at most \((bound - 1) >> 20 + 1) MiB of memory")
+    published.update { $0.requestByteLimit = Int(replica.parameters.requestByteLimit) }
+    guard bound != published.status.ownMemoryBound else { return }
+    published.update { $0.ownMemoryBound = bound }
+    log(.info, "the node needs at most \((bound - 1) >> 20 + 1) MiB of memory, without HTTP")
   }
 }

@@ -76,17 +76,6 @@ final class ClientTunnel: Transport {
     if !others.isEmpty { base.send(others) }
   }
 
-  func slowDown(after dropped: [(source: FrameSource, bytes: Int)]) {
-    base.slowDown(
-      after: dropped.filter {
-        if case .client(let connection) = $0.source {
-          connection < Self.firstConnection
-        } else {
-          true
-        }
-      })
-  }
-
   func stop() {
     state.withLock { $0.deliver = nil }
     base.stop()

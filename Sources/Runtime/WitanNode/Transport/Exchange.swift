@@ -46,7 +46,8 @@ final class Exchange: @unchecked Sendable {
     feeds = FeedConnections(to: sources, beside: members, context, connections, on: loop)
     self.addressFolder = addressFolder
     clientFrameBytes =
-      InboxRoom(members: genesis.members.count, parameters: genesis.parameters).clientFrameBytes
+      AdmissionLimits(members: genesis.members.count, parameters: genesis.parameters)
+      .clientFrameBytes
     // Clients leave enough descriptors for members, files and handshakes.
     let spare = witan_raise_file_limit() - GuestLimits.handshakes - 512
     guests = GuestLimits(connections: min(clientLimit, max(64, spare)))
@@ -92,7 +93,7 @@ final class Exchange: @unchecked Sendable {
   private func add(_ event: TransportEvent) {
     events.append(event)
     guard case .frame(let frame, _) = event else { return }
-    eventBytes += frame.count + InboxRoom.overhead
+    eventBytes += frame.count + AdmissionLimits.frameOverhead
     if eventBytes > Self.deliveryBytes { deliverEvents() }
   }
 
@@ -206,7 +207,7 @@ final class Exchange: @unchecked Sendable {
       guests.add(connection.origin)
       events.append(.clientJoined(connection.number, machine: connection.origin))
       clients[connection.number] = (connection.origin, SystemClock.uptime)
-      guard let origin = guests.crowding(after: connection.origin) else { return }
+      guard let origin = guests.crowding else { return }
       let idlest = clients.lazy.filter { $0.value.origin == origin }.min {
         ($0.value.usedAt, $0.key) < ($1.value.usedAt, $1.key)
       }
@@ -233,17 +234,6 @@ final class Exchange: @unchecked Sendable {
       guests.remove(connection.origin)
       left = left.suffix(255) + [(connection.number, connection.origin)]
       events.append(.clientLeft(connection.number))
-    }
-  }
-
-  /// Reads less from a member or a client's machine, because a frame of this size was dropped.
-  func slowDown(_ source: FrameSource, after bytes: Int) {
-    switch source {
-    case .replica(let id): members.slowDown(id, after: bytes)
-    case .client(let number):
-      guard let connection = connections[number] else { return }
-      let debt = guests.charge(dropped: bytes, to: connection.origin, at: SystemClock.uptime)
-      if debt > 0 { connections.pause(connection, for: debt) }
     }
   }
 

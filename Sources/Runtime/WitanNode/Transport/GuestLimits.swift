@@ -25,9 +25,8 @@ struct GuestLimits {
   private static let debtLimit: Micros = .seconds(2)
   private static let originLimit = 4_096
 
-  /// The number of clients with a connection, and of those from one origin.
+  /// The number of clients with a connection.
   let connections: Int
-  var connectionsPerOrigin: Int { max(1, connections / 4) }
 
   private var origins: [UInt64: Origin] = [:]
   private(set) var count = 0
@@ -83,14 +82,6 @@ struct GuestLimits {
     return origins[origin]?.bytes.charge(bytes + pieces * Self.pieceCost, at: now) ?? 0
   }
 
-  /// Counts a frame again that the node had no room for, several times. Returns the time for which
-  /// its connection must not be read. It is short enough that no connection has to end.
-  mutating func charge(dropped bytes: Int, to origin: UInt64, at now: Micros) -> Micros {
-    guard let debt = origins[origin]?.bytes.charge(0, at: now) else { return 0 }
-    guard debt < Self.debtLimit / 8 else { return debt }
-    return origins[origin]?.bytes.charge(16 * (bytes + Self.pieceCost), at: now) ?? 0
-  }
-
   /// Whether this origin may ask another ``NodeQuestion``.
   mutating func allowsQuestion(from origin: UInt64, at now: Micros) -> Bool {
     origins[origin]?.questions.take(at: now) ?? false
@@ -111,11 +102,8 @@ struct GuestLimits {
     origins[origin, default: Origin()].connections += 1
   }
 
-  /// The machine that has to give up a connection after this one has added one, if there are too
-  /// many.
-  func crowding(after origin: UInt64) -> UInt64? {
-    let own = origins[origin]?.connections ?? 0
-    guard own <= connectionsPerOrigin else { return origin }
+  /// The machine that has to give up a connection, if there are too many.
+  var crowding: UInt64? {
     guard count > connections else { return nil }
     return origins.max { $0.value.connections < $1.value.connections }?.key
   }

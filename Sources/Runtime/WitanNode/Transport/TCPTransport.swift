@@ -73,11 +73,6 @@ public final class TCPTransport: Transport {
     loop.submit { exchange.limitFrames(to: limits) }
   }
 
-  public func slowDown(after dropped: [(source: FrameSource, bytes: Int)]) {
-    let exchange = exchange
-    loop.submit { for frame in dropped { exchange.slowDown(frame.source, after: frame.bytes) } }
-  }
-
   public func stop() {
     loop.stop()
     thread.enter { thread in

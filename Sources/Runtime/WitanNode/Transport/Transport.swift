@@ -23,10 +23,6 @@ public protocol Transport: Sendable {
   /// the transport keeps to them. Does nothing by default.
   func limitFrames(to limits: FrameLimits)
 
-  /// Reports frames for which the node had no room. Reading more of them would be wasted work. Does
-  /// nothing by default.
-  func slowDown(after dropped: [(source: FrameSource, bytes: Int)])
-
   /// Closes all connections.
   func stop()
 }
@@ -34,7 +30,6 @@ public protocol Transport: Sendable {
 extension Transport {
   public func admit(followers: [Member]) {}
   public func limitFrames(to limits: FrameLimits) {}
-  public func slowDown(after dropped: [(source: FrameSource, bytes: Int)]) {}
 }
 
 /// A frame with its receiver.

@@ -15,6 +15,7 @@ package enum NodeCommand {
     var peers: [Peer]?
     var follow: [Peer]?
     var gateway: Address?
+    var clientLimit: Int?
     var gatewayRate: Int?
     var replica: UInt32?
     var checkpoint: String?
@@ -51,6 +52,9 @@ package enum NodeCommand {
         "audit-days", \.auditDays, .integer(0...UInt64(100_000)),
         "days for which records for audits are kept (default: 21)"),
       .option("archive-size", \.archiveBytes, .size(), "their maximum size (default: 16GiB)"),
+      .option(
+        "client-limit", \.clientLimit, .integer(1...1_000_000),
+        "the most connections of clients (default: 1024)"),
       .option(
         "solver", \.solver, .file, "the Z3 library that judges claims (default: the installed one)"),
       .option(
@@ -177,6 +181,7 @@ package enum NodeCommand {
     configuration.identity = options.replica.map { ReplicaID($0) }
     configuration.sources = options.follow?.addresses ?? [:]
     configuration.advertisedAddress = options.advertise
+    configuration.clientLimit = options.clientLimit ?? configuration.clientLimit
     configuration.solverLibrary = options.solver
     configuration.checkpoint = try options.checkpoint.map { try TrustedCheckpoint(file: $0) }
     if let days = options.auditDays { configuration.auditPeriod = .days(days) }

@@ -20,7 +20,9 @@ struct NodeHealth: Sendable {
     var split: StateSplit?
     var brokenInvariant: String?
     var isMigrationAborted = false
-    var accounts: [WorkAccount.Owner: WorkAccount] = [:]
+    var statistics = HostStatistics()
+    var connections = 0
+    var longestWait: Micros = 0
     /// Those of the application.
     var alerts: [Alert] = []
     var gauges: [NodeStatus.Metric] = []
@@ -62,7 +64,7 @@ struct NodeHealth: Sendable {
     self.disk = disk
     isResponsive = new != nil
     inspection = new ?? inspection
-    if let new { senders.update(new.accounts, at: now) }
+    if let new { senders.update(new.statistics, at: now) }
     for (id, old) in before where old != standing(of: id) || changed[id] == nil {
       changed[id] = now
     }
@@ -112,6 +114,9 @@ struct NodeHealth: Sendable {
         rule: "A member's clock differs from the others by more than 2.5 seconds.",
         problem: inspection.members.members.lazy.compactMap { wrongClock(of: $0.id) }.first),
       Alert(name: "no_feed", rule: "No source answers this follower.", problem: missingFeed),
+      Alert(
+        name: "overloaded", rule: "Calls are refused as busy, or execution has no time to spare.",
+        problem: senders.overload),
       Alert(name: "flood", rule: RecentSenders.floodRule, problem: senders.flood),
       Alert(name: "no_state", rule: "The state is damaged or outdated.", problem: missingState),
       Alert(name: "no_solver", rule: "The node can't judge claims.", problem: status.solverProblem),

@@ -138,7 +138,8 @@ extension NodeService {
         ]
       }
       return [
-        "count": .count(count), "capacity": .count(Replica.waitingLimit), "transactions": entries,
+        "count": .count(count), "capacity": .count(AdmissionLimits.requests),
+        "transactions": entries,
       ]
     }
   }

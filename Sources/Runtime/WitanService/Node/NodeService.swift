@@ -48,6 +48,7 @@ public final class NodeService<App: ReplicatedApplication>: Sendable {
     offer.methods = methods
     offer.routes = routes
     let server = try Service(offer, http).start()
+    node.countInMemoryBound(http: http.connections)
     let isOver = ConditionLock(false)
     let checker = try SystemThread { [self] in checkRegularly(until: isOver) }
     bound.withLock { $0 = server.address }
@@ -111,7 +112,8 @@ public final class NodeService<App: ReplicatedApplication>: Sendable {
         members: replica.currentMembers, evidence: replica.gatheredEvidence,
         split: replica.split,
         brokenInvariant: replica.brokenInvariant,
-        isMigrationAborted: host.governance.isMigrationAborted, accounts: host.accounts)
+        isMigrationAborted: host.governance.isMigrationAborted, statistics: host.engine.statistics,
+        connections: host.clientConnections, longestWait: host.longestWait)
       return (inspection, needsState ? host.application : nil)
     }
     var inspection = found?.0
@@ -126,7 +128,15 @@ public final class NodeService<App: ReplicatedApplication>: Sendable {
     }
     let space = (configuration.storage as? DataFolder).map { witan_disk_space($0.path) }
     let disk = space.flatMap { $0.total > 0 ? ($0.free, $0.total) : nil }
+    let firing = Set(health.alerts.filter { $0.problem != nil }.map(\.name))
     checked.withLock { $0.update(at: now, node.status, inspection, disk: disk) }
+    for alert in health.alerts where (alert.problem != nil) != firing.contains(alert.name) {
+      if let problem = alert.problem {
+        configuration.log(.warning, "the alert \(alert.name) begins: \(problem)")
+      } else {
+        configuration.log(.notice, "the alert \(alert.name) has ended")
+      }
+    }
   }
 
   // MARK: Paths
@@ -174,7 +184,23 @@ public final class NodeService<App: ReplicatedApplication>: Sendable {
         $0.sample(disk.free)
       }
     }
-    page.add(health.inspection.accounts, of: health.inspection.members, health.senders)
+    page.addCalls(of: health.inspection.statistics)
+    page.gauge("witan_oldest_request_seconds", "The time for which the oldest request has waited.")
+    {
+      $0.sample(health.inspection.longestWait.inSeconds)
+    }
+    page.gauge("witan_client_connections", "Open connections of clients.") {
+      $0.sample(UInt64(health.inspection.connections))
+    }
+    if let folder = configuration.storage as? DataFolder {
+      page.gauge("witan_state_bytes", "The size of the state's file.") {
+        $0.sample(UInt64(witan_stat(folder.path + "/state").size))
+      }
+    }
+    page.gauge("witan_build_info", "The version of Witan, and the program's latest revision.") {
+      $0.sample(UInt64(1), [("version", witanVersion), ("revision", "\(App.settings.revision)")])
+    }
+    page.add(health.inspection.statistics.senders, of: health.inspection.members, health.senders)
     page.gauge("witan_alert", "Whether an alert of node_getAlerts fires.") { family in
       for alert in health.alerts {
         family.sample(UInt64(alert.problem == nil ? 0 : 1), [("name", alert.name)])

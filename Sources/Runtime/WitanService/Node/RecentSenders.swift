@@ -4,55 +4,58 @@ import WitanText
 
 /// What each sender has caused during the last period of a few seconds.
 struct RecentSenders: Sendable {
-  /// The growth of an account in a second.
+  /// The growth of its counts in a second.
   struct Rates: Sendable {
-    let owner: WorkAccount.Owner
+    let owner: Sender
     let bytes: UInt64
-    let wastedBytes: UInt64
-    let work: Micros
+    let invalidBytes: UInt64
+    let cost: UInt64
   }
 
-  static let floodRule = "A member or a machine sends over 100 KiB of useless frames a second."
+  static let floodRule = "A member or a machine sends over 100 KiB of invalid frames a second."
   private static let floodRate: UInt64 = 100 << 10
   private static let period = Micros.seconds(5)
 
   /// The senders with most work first.
   private(set) var rates: [Rates] = []
-  private var earlier: [WorkAccount.Owner: WorkAccount] = [:]
+  private(set) var overload: String?
+  private var earlier = HostStatistics()
   private var since: Micros?
 
-  mutating func update(_ accounts: [WorkAccount.Owner: WorkAccount], at now: Micros) {
+  mutating func update(_ statistics: HostStatistics, at now: Micros) {
     let span = since.map { now - $0 }
     guard span ?? Self.period >= Self.period else { return }
     if let span {
-      rates = accounts.map { owner, account in
-        func rate(_ figure: (WorkAccount) -> UInt64) -> UInt64 {
-          // An evicted account begins again at zero.
-          let growth = figure(account) - min(figure(account), earlier[owner].map(figure) ?? 0)
+      overload = statistics.overload(since: earlier, over: span)
+      rates = statistics.senders.map { owner, total in
+        func rate(_ figure: (SenderTraffic) -> UInt64) -> UInt64 {
+          // A forgotten sender begins again at zero.
+          let growth =
+            figure(total) - min(figure(total), earlier.senders[owner].map(figure) ?? 0)
           return growth * 1_000 / (span.rawValue / 1_000)
         }
         return Rates(
-          owner: owner, bytes: rate(\.bytes), wastedBytes: rate(\.wastedBytes),
-          work: Micros(rate(\.work.rawValue)))
+          owner: owner, bytes: rate(\.bytes), invalidBytes: rate(\.invalidBytes),
+          cost: rate(\.cost))
       }
-      rates.sort { ($1.work, $0.owner) < ($0.work, $1.owner) }
+      rates.sort { ($1.cost, $1.bytes, $0.owner) < ($0.cost, $0.bytes, $1.owner) }
     }
-    earlier = accounts
+    earlier = statistics
     since = now
   }
 
   /// Names the worst flooders, or is nil if there are none.
   var flood: String? {
-    let flooders = rates.filter { $0.wastedBytes > Self.floodRate }
+    let flooders = rates.filter { $0.invalidBytes > Self.floodRate }
     guard !flooders.isEmpty else { return nil }
-    let names = flooders.sorted { $0.wastedBytes > $1.wastedBytes }.prefix(8).map {
-      "\($0.owner.name) (\(Human.bytes($0.wastedBytes)) a second)"
+    let names = flooders.sorted { $0.invalidBytes > $1.invalidBytes }.prefix(8).map {
+      "\($0.owner.name) (\(Human.bytes($0.invalidBytes)) a second)"
     }
-    return "useless frames come from \(names.listed(by: "and"))"
+    return "invalid frames come from \(names.listed(by: "and"))"
   }
 }
 
-extension WorkAccount.Owner {
+extension Sender {
   /// A replica's ID, an IPv4 address, or an IPv6 network. A machine's number has the bytes of its
   /// address.
   var name: String {
@@ -72,25 +75,41 @@ extension WorkAccount.Owner {
 }
 
 extension MetricsText {
+  /// Adds what clients experience.
+  mutating func addCalls(of statistics: HostStatistics) {
+    let kinds = [("request", statistics.requests), ("query", statistics.queries)]
+    for (kind, calls) in kinds {
+      histogram(
+        "witan_\(kind)_duration_seconds", "From the check of a \(kind) to its result.",
+        bounds: CallStatistics.bounds, counts: calls.served, sum: calls.totalLatency)
+    }
+    counter("witan_calls_total", "Requests and queries that have ended, by outcome.") { family in
+      for (kind, calls) in kinds {
+        let refused = Refusal.allCases.map { ($0.label, calls.refused[$0] ?? 0) }
+        let others = [("served", calls.served.reduce(0, +)), ("dropped", calls.dropped)]
+        for (outcome, count) in others + refused {
+          family.sample(count, [("kind", kind), ("outcome", outcome)])
+        }
+      }
+    }
+  }
+
   /// Adds the figures of each member, and of the ten machines whose clients cause most work.
   mutating func add(
-    _ accounts: [WorkAccount.Owner: WorkAccount], of members: Membership, _ senders: RecentSenders
+    _ traffic: [Sender: SenderTraffic], of members: Membership, _ senders: RecentSenders
   ) {
-    func samples(_ figure: @escaping (WorkAccount) -> Double?) -> (inout Family) -> Void {
+    func samples(_ figure: @escaping (SenderTraffic) -> Double?) -> (inout Family) -> Void {
       { family in
         for member in members.members {
-          guard let value = accounts[.replica(member.id)].flatMap(figure) else { continue }
+          guard let value = traffic[.replica(member.id)].flatMap(figure) else { continue }
           family.sample(value, [("member", "\(member.id)")])
         }
       }
     }
     counter("witan_member_bytes_total", "Bytes from a member.", samples { Double($0.bytes) })
     counter(
-      "witan_member_wasted_bytes_total", "Those that were unrequested, invalid or too many.",
-      samples { Double($0.wastedBytes) })
-    counter(
-      "witan_member_work_seconds_total", "The work that a member has caused.",
-      samples { $0.workTime / .seconds(1) })
+      "witan_member_invalid_bytes_total", "Those that no correct member sends.",
+      samples { Double($0.invalidBytes) })
     gauge(
       "witan_member_last_vote_seconds", "The time of a member's latest vote, since 1970.",
       samples { $0.lastVote.map { ($0 - Timestamp(0)) / .seconds(1) } })
@@ -100,13 +119,31 @@ extension MetricsText {
 
     let heaviest = senders.rates.filter { if case .machine = $0.owner { true } else { false } }
       .prefix(10)
-    gauge("witan_client_work_ratio", "The seconds of work that a machine causes in a second.") {
+    gauge("witan_client_cost_per_second", "The budget that a machine uses in a second.") {
       for rates in heaviest {
-        $0.sample(Duration(rates.work) / .seconds(1), [("machine", rates.owner.name)])
+        $0.sample(rates.cost, [("machine", rates.owner.name)])
       }
     }
     gauge("witan_client_bytes_per_second", "The bytes that such a machine sends in a second.") {
       for rates in heaviest { $0.sample(rates.bytes, [("machine", rates.owner.name)]) }
+    }
+  }
+}
+
+extension Refusal {
+  fileprivate var label: String {
+    switch self {
+    case .busy: "busy"
+    case .expired: "expired"
+    case .stale: "stale"
+    case .forgotten: "forgotten"
+    case .tooLarge: "too_large"
+    case .notServing: "not_serving"
+    case .declined: "declined"
+    case .resultTooLong: "result_too_long"
+    case .notYetCertified: "not_yet_certified"
+    case .unprovable: "unprovable"
+    case .forbidden: "forbidden"
     }
   }
 }

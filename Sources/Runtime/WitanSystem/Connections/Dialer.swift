@@ -20,6 +20,9 @@ final class Dialer {
   private var pause = firstPause
   private(set) var connection: Connection?
   private var isStopped = false
+  /// While this returns false, no further attempt begins until `wake()`.
+  var isNeeded: () -> Bool = { true }
+  private var isAsleep = false
 
   init(
     _ connections: Connections, on loop: EventLoop, after delay: Micros = 0,
@@ -42,8 +45,12 @@ final class Dialer {
     if let connection { connections.close(connection, ConnectionFailure("it isn't needed")) }
   }
 
+  func wake() { if isAsleep { dial() } }
+
   private func dial() {
     guard !isStopped else { return }
+    isAsleep = !isNeeded()
+    guard !isAsleep else { return }
     let candidates = addresses()
     guard !candidates.isEmpty else { return retry() }
     let (round, index) = attempts.quotientAndRemainder(dividingBy: candidates.count)

@@ -11,7 +11,7 @@ public struct FrameLimits: Hashable, Sendable {
   public private(set) var queueBytes: Int
 
   package init(members: Int, parameters: Parameters) {
-    let room = InboxRoom(members: members, parameters: parameters)
+    let room = AdmissionLimits(members: members, parameters: parameters)
     clientFrameBytes = room.clientFrameBytes
     replicaFrameBytes = room.replicaFrameBytes
     queueBytes = parameters.queueBytes

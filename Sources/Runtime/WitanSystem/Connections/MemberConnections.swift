@@ -39,6 +39,9 @@ package final class MemberConnections {
   package var limits: FrameLimits? {
     didSet { for (route, connection) in open { limit(connection, for: route.purpose) } }
   }
+  /// Whether a lost connection is replaced. Idle clients would otherwise evict each other from a
+  /// full node without end.
+  package var isNeeded: () -> Bool = { true }
   /// Whether this node has sources. It then dials members only while it is one of them.
   package var follows = false
   /// The addresses of an earlier run, as an answer. Some may be those of members that this run
@@ -88,6 +91,7 @@ package final class MemberConnections {
     }
     guard let connection = ranked(.regular) ?? ranked(.dialledFallback) ?? ranked(.acceptedFallback)
     else {
+      for dialer in dialers.values where identity == nil { dialer.wake() }
       return askGuide(frame, insteadOf: replica)
     }
     guard let key = connection.channel.peer,
@@ -215,6 +219,7 @@ package final class MemberConnections {
       for route in purposes.map({ Route(replica: id, purpose: $0) })
       where open[route] == nil && dialers[route] == nil && !addresses(of: id).isEmpty {
         dialers[route] = dialer(for: route)
+        dialers[route]?.isNeeded = isNeeded
       }
     }
   }
@@ -286,20 +291,6 @@ package final class MemberConnections {
       guard route.rank == .regular else { return }
       if purpose != .bulk { deliver?(.disconnected(id, reason: reason.description)) }
       dial()
-    }
-  }
-
-  /// Counts a frame again that the node had no room for, several times. The debt stays far below
-  /// that at which a connection ends: the member may be correct, and this node slow.
-  package func slowDown(_ replica: ReplicaID, after bytes: Int) {
-    let now = SystemClock.uptime
-    let pieces = min(16 * (1 + bytes >> 11), 8_192)
-    for purpose in purposes {
-      let route = Route(replica: replica, purpose: purpose)
-      guard let debt = allowances[route]?.charge(0, at: now), debt < .milliseconds(100) else {
-        continue
-      }
-      _ = allowances[route]?.charge(pieces, at: now)
     }
   }
 

@@ -153,7 +153,7 @@ struct PolicedStore<Former: ReplicatedApplication, Claim>: MembershipPolicy,
     return .invalid(InvalidBlock(code: 12, "it contains two exclusive requests"))
   }
 
-  func makeQueue() -> any RequestQueue { ClientTurns() }
+  func makeQueue() -> any RequestQueue { FairRequestQueue() }
 }
 
 extension PolicedStore: ProofPolicy where Claim == ModelClaim {

@@ -3,7 +3,7 @@ import Witan
 /// A plain specification of client sessions. A request runs if it hasn't expired, its number is
 /// above the last one of its client's session, and it can't have run in an evicted session. Beyond
 /// the limit, the sessions that were idle longest are evicted, except those of the last two
-/// windows. A session counts once more for each 4 KiB of its last reply.
+/// windows and those with a directive. A session counts once more for each 4 KiB of its last reply.
 struct SessionModel: Sendable {
   private struct Session {
     var number: UInt64
@@ -15,6 +15,7 @@ struct SessionModel: Sendable {
 
   var parameters: Parameters
   private var sessions: [PublicKey: Session] = [:]
+  private var officers: Set<PublicKey> = []
   private(set) var floor: SequenceNumber = 0
 
   init(_ parameters: Parameters) { self.parameters = parameters }
@@ -26,7 +27,9 @@ struct SessionModel: Sendable {
   {
     var weight = sessions.values.reduce(0) { $0 + $1.weight }
     while weight > parameters.sessionLimit,
-      let oldest = sessions.min(by: { ($0.value.sequence, $0.key) < ($1.value.sequence, $1.key) }),
+      let oldest = sessions.filter({ !officers.contains($0.key) }).min(by: {
+        ($0.value.sequence, $0.key) < ($1.value.sequence, $1.key)
+      }),
       sequence.distance(after: oldest.value.sequence) > 2 * parameters.window
     {
       floor = max(floor, oldest.value.lastExpiry.next)
@@ -37,7 +40,7 @@ struct SessionModel: Sendable {
     return requests.filter { request in
       let last = sessions[request.client]
       let expiry = request.expiry
-      guard expiry >= max(sequence, last?.floor ?? floor),
+      guard expiry >= max(sequence, request.isDirective ? 0 : last?.floor ?? floor),
         expiry.distance(after: sequence) <= parameters.sessionHorizon,
         [last?.number, reserved[request.client]].allSatisfy({
           $0.map { request.number > $0 } ?? true
@@ -50,6 +53,7 @@ struct SessionModel: Sendable {
       sessions[request.client] = Session(
         number: request.number, sequence: sequence, lastExpiry: max(expiry, last?.lastExpiry ?? 0),
         floor: last?.floor ?? floor)
+      if request.isDirective { officers.insert(request.client) }
       return true
     }
   }

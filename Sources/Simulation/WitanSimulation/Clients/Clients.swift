@@ -29,11 +29,15 @@ package struct Clients: RandomAccessCollection, Sendable {
   private let scheme: SignatureScheme
   private let firstTime: Micros
   private var restarts = 0
+  /// The clients at one address share their connections.
+  private let perAddress: Int
+  private var windows: [Int: SendWindow<Int>] = [:]
 
   init(
     _ signers: [Signer], of application: ApplicationSettings, genesis: Genesis,
-    scheme: SignatureScheme, firstNumber: UInt64, firstTime: Micros
+    scheme: SignatureScheme, firstNumber: UInt64, firstTime: Micros, perAddress: Int
   ) {
+    self.perAddress = perAddress
     self.firstTime = firstTime
     self.application = application
     self.genesis = genesis
@@ -83,9 +87,20 @@ package struct Clients: RandomAccessCollection, Sendable {
     if case .call(let call, let tag, _) = event {
       fabric.emit(.clients, fabric.names.count + client, .called(call, tag: tag))
     }
+    let address = client / perAddress
+    all[client].engine.isHeldBack = windows[address]?.isFull ?? false
+    pass(event, to: client, on: &fabric)
+    while let next = windows[address]?.next() {
+      all[next].engine.isHeldBack = false
+      pass(.alarm, to: next, on: &fabric)
+    }
+  }
+
+  private mutating func pass(_ event: ClientEngine.Event, to client: Int, on fabric: inout Fabric) {
     all[client].engine.handle(
       event, at: Moment(fabric.now, timeOfDay: Timestamp(firstTime + fabric.now)))
     while let action = all[client].engine.next() { perform(action, of: client, on: &fabric) }
+    windows[client / perAddress, default: SendWindow()].update(client, with: all[client].engine)
     // An early alarm finds nothing to do, and is set again.
     guard let due = all[client].engine.alarmMicros, due < all[client].alarm ?? Micros(.max) else {
       return

@@ -11,6 +11,10 @@ public enum Flood: String, CaseIterable, Hashable, Sendable {
   case scatteredWrites = "scattered-writes"
   /// Requests that read large rows until their budget ends.
   case readsInRequests = "reads-in-requests"
+  /// Full requests, each with a new claim if the scenario has claims.
+  case newClaims = "new-claims"
+  /// Small requests with the same claim, which the members prove and announce at once.
+  case knownClaims = "known-claims"
   /// The same full request again and again.
   case repetitions
   /// Full requests with a wrong signature.
@@ -57,7 +61,9 @@ public enum Flood: String, CaseIterable, Hashable, Sendable {
   /// Whether the frames have valid requests.
   package var hasRequests: Bool {
     switch self {
-    case .smallWrites, .largeWrites, .scatteredWrites, .readsInRequests, .repetitions: true
+    case .smallWrites, .largeWrites, .scatteredWrites, .readsInRequests, .newClaims, .knownClaims,
+      .repetitions:
+      true
     case .forgeries, .rows, .provedRanges, .events, .longQueries, .combiningMarks, .garbage: false
     }
   }
@@ -88,6 +94,10 @@ public enum Flood: String, CaseIterable, Hashable, Sendable {
         $0 == 0 ? Request.separateCalls : KeyValueStore.values[Self.largeKey($0)].operation
       }
       return request(number, reads)
+    case .newClaims:
+      let padding = Self.largeWrites(within: setting.requestBytes - 64)
+      return request(number, [Self.commandWithClaim(number).bytes] + padding)
+    case .knownClaims: return request(number, [Self.commandWithClaim(0).bytes])
     case .repetitions: return request(1, Self.largeWrites(within: setting.requestBytes))
     case .forgeries:
       var frame = request(number, Self.fill(setting.requestBytes, with: scattered))
@@ -117,6 +127,12 @@ public enum Flood: String, CaseIterable, Hashable, Sendable {
       return (0..<largeRows).map { .put(key: largeKey($0), value: value) }
     }
     return (0..<UInt64(512)).map { .put(key: scatteredKey(part << 12 | $0), value: [1]) }
+  }
+
+  /// A different one for each number.
+  package static func commandWithClaim(_ number: UInt64) -> KeyValueStore.Command {
+    let commands = (0...UInt8.max).lazy.map { Command.swap(key: scatteredKey(number), value: [$0]) }
+    return commands.first { !$0.claims.isEmpty } ?? .refutable
   }
 
   /// As many operations as fit into a request, and at least one.

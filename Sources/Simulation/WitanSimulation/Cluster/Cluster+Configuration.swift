@@ -34,6 +34,10 @@ extension Cluster {
     package var queryTime: Distribution?
     /// The time for which another thread executes a block.
     package var executionTime: Distribution?
+    /// The further time for each command of a block.
+    package var commandTime: Micros = 0
+    /// The number of successive clients that share an address.
+    package var clientsPerAddress = 1
     package var solverTime: Distribution?
     /// The share of claims that each machine's solver leaves open. Machines differ in which these
     /// are.

@@ -144,6 +144,12 @@ extension Cluster {
     case .request(let request): fabric.emit(.deliveries, index, .requested(request))
     case .query, .reply, .answer: break
     }
+    if case .client(let connection) = source, connection >= machines.count {
+      let offset = (Int(connection) - machines.count) % configuration.clientsPerAddress
+      machines[index].host.handle(
+        .clientJoined(connection, machine: connection - UInt64(offset)),
+        at: machines[index].clock.moment(at: fabric.now))
+    }
     machines[index].host.handle(
       .frame(fabric.packets.frame(at: position), from: source),
       at: machines[index].clock.moment(at: fabric.now))

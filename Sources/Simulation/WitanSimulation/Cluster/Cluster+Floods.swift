@@ -3,7 +3,7 @@ import Witan
 /// A stranger that floods all machines, over several connections and with a new key for each frame.
 ///
 /// Its frames go to the hosts as they would on a node, and cost time only when a host has them
-/// checked. So the hosts' accounts alone decide how much they delay others.
+/// checked. So the hosts' queues alone decide how much they delay others.
 extension Cluster {
   /// The number of the stranger's machine, and of its first connection. Those of clients are lower.
   static let stranger: UInt64 = 1 << 32

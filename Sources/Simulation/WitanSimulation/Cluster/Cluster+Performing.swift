@@ -150,7 +150,11 @@ extension Cluster {
     case .checkInBackground(let frames):
       return sample(.uniform(low: 0, high: 150)).map { $0 + timeToCheck(frames) }
     case .query: return sample(configuration.queryTime)
-    case .ask(.execute): return sample(configuration.executionTime)
+    case .ask(.execute(let execution)):
+      let commands = execution.requests.reduce(0) { $0 + $1.commands.count }
+      return sample(configuration.executionTime).map {
+        $0 + configuration.commandTime * UInt64(commands)
+      }
     case .solve: return sample(configuration.solverTime)
     // A block is delayed even if its requests were checked before: an immediate response would test
     // less.

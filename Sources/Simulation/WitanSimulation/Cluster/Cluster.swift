@@ -48,7 +48,7 @@ package struct Cluster: Sendable {
     costs = configuration.costs
     hasCosts = configuration.costs != .free
     queueLimit =
-      InboxRoom(members: configuration.replicas, parameters: configuration.parameters).replicaFrames
+      4 * Int(min(configuration.parameters.window, 1_024)) + 64
     draw = Draw(seed: configuration.seed)
     let authority = SimulatedAuthority(seed: configuration.seed)
     scheme =
@@ -74,7 +74,7 @@ package struct Cluster: Sendable {
     clients = Clients(
       callers, of: application.settings, genesis: genesis, scheme: scheme,
       firstNumber: configuration.successor == nil ? 1 : 1 << 62,
-      firstTime: configuration.origin.time)
+      firstTime: configuration.origin.time, perAddress: configuration.clientsPerAddress)
     let names = Array(replicas.indices) + Self.twins(configuration).filter { $0 < replicas.count }
     fabric = Fabric(configuration, names: names.map { ReplicaID(UInt32($0)) }, draw: draw)
     faultPlan = FaultPlan(draw: draw)

@@ -196,7 +196,7 @@ extension AskingOutcome {
       .failure(.unreadableRefusal):
       (.declined, nil)
     case .failure(.superseded): (.superseded, nil)
-    case .failure(.unknown): (.unknown, nil)
+    case .failure(.unknown), .failure(.busy): (.unknown, nil)
     case .failure(.unanswered): (.unanswered, nil)
     case .failure(.notSent): (.notTaken, nil)
     }

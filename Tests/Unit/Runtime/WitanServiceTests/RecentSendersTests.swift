@@ -6,14 +6,14 @@ import WitanEvents
 
 struct RecentSendersTests {
   @Test func `the flood alert names the sender, and ends with the flood`() throws {
-    var (honest, flooder) = (WorkAccount(), WorkAccount())
+    var statistics = HostStatistics()
     var senders = RecentSenders()
     func update(at seconds: UInt64) {
-      senders.update([.replica(1): honest, .replica(2): flooder], at: .seconds(seconds))
+      senders.update(statistics, at: .seconds(seconds))
     }
     update(at: 1)
-    honest.bytes = 1 << 30
-    flooder.wastedBytes = 5 << 20
+    statistics[.replica(1)].bytes = 1 << 30
+    statistics[.replica(2)].invalidBytes = 5 << 20
     update(at: 6)
     let alert = try #require(senders.flood)
     #expect(alert.contains("r2") && !alert.contains("r1"))
@@ -23,21 +23,19 @@ struct RecentSendersTests {
 
   @Test func `metrics show each member, and the ten heaviest machines`() throws {
     let member = Member(id: 1, key: PublicKey())
-    var account = WorkAccount()
-    account.clockOffset = .milliseconds(-1_500)
-    var accounts: [WorkAccount.Owner: WorkAccount] = [.replica(1): account]
+    var statistics = HostStatistics()
+    statistics[.replica(1)].clockOffset = .milliseconds(-1_500)
     var senders = RecentSenders()
-    senders.update(accounts, at: 0)
+    senders.update(statistics, at: 0)
     for number in UInt64(1)...20 {
-      accounts[.machine(10 | number << 24), default: WorkAccount()].work = .milliseconds(
-        100 * number)
+      statistics[.machine(10 | number << 24)].cost = 100 * number
     }
-    senders.update(accounts, at: .seconds(10))
+    senders.update(statistics, at: .seconds(10))
     var page = MetricsText()
-    page.add(accounts, of: try Membership([member]), senders)
+    page.add(statistics.senders, of: try Membership([member]), senders)
     let lines = page.text.split(separator: "\n")
     #expect(lines.contains(#"witan_member_clock_offset_seconds{member="r1"} -1.5"#))
-    #expect(lines.contains(#"witan_client_work_ratio{machine="10.0.0.20"} 0.2"#))
-    #expect(lines.count { $0.hasPrefix("witan_client_work_ratio") } == 10)
+    #expect(lines.contains(#"witan_client_cost_per_second{machine="10.0.0.20"} 200"#))
+    #expect(lines.count { $0.hasPrefix("witan_client_cost_per_second") } == 10)
   }
 }

@@ -106,7 +106,7 @@ struct ServiceTests {
     for path in ["/../Package.swift", "/assets.c", "", "/."] {
       #expect(status(service) { $0.path = path } == 404)
     }
-    #expect(status(service) { $0.length = 1 << 20 + 1 } == 413)
+    #expect(status(service) { $0.length = 4_097 } == 413, "without a token")
   }
 
   @Test func `a schema accepts exactly its members`() {

@@ -25,7 +25,7 @@ extension Ledger.Rules: AdmissionPolicy {
 
   /// Requests with claims are proposed by descending difficulty.
   public func makeQueue() -> any RequestQueue {
-    network.map { LedgerQueue($0.examiner) } ?? ClientTurns()
+    network.map { LedgerQueue($0.examiner) } ?? FairRequestQueue()
   }
 }
 
@@ -70,11 +70,13 @@ struct LedgerQueue: RequestQueue {
     return weight
   }
 
-  mutating func append(_ request: Request, from sender: WorkAccount.Owner, rulings: Rulings) {
+  mutating func append(_ request: Request, from sender: Sender, rulings: Rulings) {
     queue.append(request, from: sender, weight: weight(of: request, rulings))
   }
 
   mutating func remove(_ digests: [Digest]) { queue.remove(digests) }
+
+  mutating func charge(_ cost: Int, to sender: Sender) { queue.charge(cost, to: sender) }
 
   mutating func next(count: Int, bytes: Int) -> [Digest] { queue.next(count: count, bytes: bytes) }
 }

@@ -112,7 +112,7 @@ extension L1: AdmissionPolicy {
 
   public func validate(_ block: Block, in state: Snapshot) -> Verdict { .valid }
 
-  public func makeQueue() -> any RequestQueue { ClientTurns() }
+  public func makeQueue() -> any RequestQueue { FairRequestQueue() }
 }
 
 extension ContractRefusal {

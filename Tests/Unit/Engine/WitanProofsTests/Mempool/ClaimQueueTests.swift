@@ -29,12 +29,12 @@ struct ClaimQueueTests {
     }
   }
 
-  @Test func `requests without claims take turns by client`() {
+  @Test func `requests without claims take turns by sender`() {
     var queue = ClaimQueue()
     for number in UInt64(0)..<4 {
       queue.append(request(number, by: 1), from: .machine(1), weight: ClaimQueue.Weight())
     }
-    queue.append(request(9, by: 2), from: .machine(1), weight: ClaimQueue.Weight())
+    queue.append(request(9, by: 2), from: .machine(2), weight: ClaimQueue.Weight())
     #expect(numbers(queue.next(count: 3, bytes: 9_999)) == [0, 9, 1])
   }
 

@@ -34,15 +34,15 @@ struct ClientConnectionsTests {
       clients.open(connection, on: 1)
       for request in requests { clients.add(request, from: connection) }
     }
-    #expect(clients.openRequests < ClientConnections.requestLimit)
+    #expect(requests.flatMap(clients.receivers).count == AdmissionLimits.requests)
     clients.open(500, on: 2)
     for request in requests.prefix(64) { clients.add(request, from: 500) }
     #expect(requests.prefix(64).allSatisfy { clients.takeReceivers(for: $0).contains(500) })
     for connection in UInt64(1)...200 { clients.remove(connection) }
-    #expect(clients.openRequests == 0 && clients.awaitedReplies == 0)
+    #expect(clients.awaitedReplies == 0)
   }
 
-  @Test func `a connection has a bounded number of requests, and none after its end`() {
+  @Test func `a connection gets no replies after its end`() {
     var clients = ClientConnections()
     func served() -> [Digest] {
       var copy = clients
@@ -50,7 +50,7 @@ struct ClientConnectionsTests {
     }
     clients.open(1)
     for request in requests { clients.add(request, from: 1) }
-    #expect(served() == requests.suffix(ClientConnections.requestsPerConnection))
+    #expect(served() == requests)
     clients.remove(1)
     clients.add(requests[0], from: 1)
     #expect(served().isEmpty)

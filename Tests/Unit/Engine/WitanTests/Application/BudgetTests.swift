@@ -293,13 +293,15 @@ struct BudgetTests {
       let request = Request(
         client: SimulatedAuthority(seed: number).signer(0).publicKey, number: number, expiry: 9,
         operations: [[1]], signature: Signature())
-      _ = try mempool.add(request, from: .machine(machine), at: 0)
+      _ = mempool.add(request, from: .machine(machine), at: 0)
       mempool.admit(request.digest, at: 0)
       digests.append(request.digest)
     }
     // Each block has the budget for one request.
     var served: [UInt64] = []
-    while case let block = mempool.recordProposed(mempool.orderForBlock(digests)), !block.isEmpty {
+    while case let block = mempool.recordProposed(mempool.orderForBlock(digests), at: 0),
+      !block.isEmpty
+    {
       served.append(block[0].number)
       mempool.remove(block[0].digest)
       digests = mempool.recordPassedOver(block.dropFirst().map(\.digest), at: 0).map(\.digest)

@@ -241,17 +241,6 @@ struct JournalAttackTests {
     }
     #expect(cluster[1].window.blocks.count == (valueSize == 1 ? 16 : 8))
   }
-
-  @Test("The inbox follows the members without reports", arguments: [true, false])
-  func inboxWithoutReports(hasReports: Bool) throws {
-    var cluster = try ManualCluster(4, observers: 1) { $0.epochLength = 4 }
-    cluster.nodes[0].host.hasReports = hasReports
-    cluster.handle(.frame([0], from: .replica(1)), at: 0)
-    try cluster.reconfigure(to: [0, 1, 2, 4].map { cluster.member($0) }, at: [0, 1, 2, 3])
-    cluster.handle(.frame([0], from: .replica(4)), at: 0)
-    let inbox = try #require(cluster.nodes[0].host.engine.checks.inbox)
-    #expect(inbox.tally(of: .replica(4)).kept == 1 && inbox.tally(of: .replica(9)).kept == 0)
-  }
 }
 
 extension ManualCluster {

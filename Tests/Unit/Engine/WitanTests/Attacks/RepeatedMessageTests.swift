@@ -110,12 +110,14 @@ struct RepeatedMessageTests {
       try cluster.submit(cluster.request(number, by: 1))
       cluster.cooperate(as: 3)
     }
+    var helpers = 0
     for index in 0...1 {
       #expect(cluster.send(status, to: index, from: 3) == .relayed)
       #expect(cluster.answers(by: index) == 0)
       #expect(cluster.send(status, to: index, from: 2) == nil)
-      #expect(cluster.answers(by: index) > 0, "its signer is answered")
+      if cluster.answers(by: index) > 0 { helpers += 1 }
     }
+    #expect(helpers == 1, "one member answers its signer")
   }
 
   @Test("Relayed votes and view-changes count, at no cost to their signers")

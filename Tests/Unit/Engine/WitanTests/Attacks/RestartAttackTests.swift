@@ -123,8 +123,8 @@ struct RestartAttackTests {
     // The members that the first round asks are silent. They are fewer than a third.
     let silent = (0..<last).filter { seat in
       stride(from: 0, to: count, by: 16).contains { first in
-        StatusBody(isChangingView: false, stable: 0, held: 0, firstSeat: UInt32(first))
-          .asksForBlocks(of: Seat(seat), among: count)
+        StatusBody(isChangingView: false, stable: 0, held: 0, firstSeat: UInt32(first), helpers: 4)
+          .asksForBlocks(of: Seat(seat), for: Seat(last), among: count)
       }
     }
     #expect(!silent.isEmpty && silent.count <= (count - 1) / 3)

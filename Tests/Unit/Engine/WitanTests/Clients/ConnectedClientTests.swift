@@ -178,7 +178,7 @@ struct ConnectedClientTests {
     try client.run(for: .seconds(1))
     client.losesRequests = true
     // The second and third call share a request when the first has ended.
-    for (tag, seconds) in [(1, 1), (2, 3), (3, 2)] as [(UInt64, Int)] {
+    for (tag, seconds) in [(1, 1), (2, 4), (3, 3)] as [(UInt64, Int)] {
       try client.handle(.call(put(1, UInt8(tag)), tag: tag, timeout: .seconds(seconds)))
     }
     try client.run(for: .seconds(4))

@@ -43,9 +43,12 @@ extension ManualCluster {
 
   /// Sends a request to some replicas, or to all, as its client would.
   @discardableResult
-  mutating func submit(_ request: Request, to receivers: [Int]? = nil) throws -> Request {
+  mutating func submit(
+    _ request: Request, to receivers: [Int]? = nil, over connection: UInt64? = nil
+  ) throws -> Request {
     for index in receivers ?? correct where nodes[index].isUp && !faulty.contains(index) {
-      handle(.request(try nodes[index].replica.verifier.verify(request)), at: index)
+      let verified = try nodes[index].replica.verifier.verify(request)
+      handle(.request(verified, from: connection), at: index)
     }
     return request
   }
@@ -76,9 +79,11 @@ extension ManualCluster {
   }
 
   /// Puts requests into a replica's mempool and its application's queue.
-  mutating func fill(_ index: Int, with requests: some Sequence<Request>) {
+  mutating func fill(
+    _ index: Int, with requests: some Sequence<Request>, from sender: Sender? = nil
+  ) {
     for request in requests {
-      _ = try? nodes[index].host.engine.mempool.add(request, at: now)
+      _ = nodes[index].host.engine.mempool.add(request, from: sender, at: now)
       nodes[index].host.engine.mempool.admit(request.digest, at: now)
       nodes[index].host.hosted.queue.append(request, from: .machine(0), rulings: Rulings())
     }

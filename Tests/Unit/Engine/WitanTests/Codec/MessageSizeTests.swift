@@ -61,7 +61,8 @@ struct MessageSizeTests {
     let bytes = message.encoded
     #expect((5_400_000...5_600_000).contains(bytes.count), "\(bytes.count)")
     #expect(
-      bytes.count < InboxRoom(members: Self.members, parameters: parameters).replicaFrameBytes)
+      bytes.count < AdmissionLimits(members: Self.members, parameters: parameters).replicaFrameBytes
+    )
     #expect(try Message(decoding: bytes) == message)
   }
 
@@ -74,7 +75,7 @@ struct MessageSizeTests {
     let change = EpochChange(certificate: certificate, members: network.members)
     let manifest = Manifest(
       lineage: Array(repeating: change, count: Bounds.lineage), certificate: certificate)
-    let limit = InboxRoom(members: 1, parameters: parameters).replicaFrameBytes
+    let limit = AdmissionLimits(members: 1, parameters: parameters).replicaFrameBytes
     #expect(manifest.encoded.count + 4_096 < limit)
     #expect(Bounds.chunkBytes + Page.byteLimit + 4_096 < limit)
   }

@@ -7,14 +7,18 @@ import WitanSimulation
 /// F44: correct leaders that are suspected because of requests. Each test names the changes to the
 /// core that turn it red.
 struct BlameFaults {
+  private func fullMempool(in cluster: ManualCluster) -> [Request] {
+    (0..<UInt64(AdmissionLimits.requests)).map { cluster.request(100 + $0, by: 1) }
+  }
+
   // Red if backups check a proposal's requests against their own mempool or sessions.
   @Test("F44: requests that backups never saw or would refuse cause no view change")
   func f44WhatOnlyTheLeaderTakes() throws {
     var cluster = try ManualCluster()
-    // Only the leader receives these requests. Then r3's mempool is full for this client.
+    // Only the leader receives these requests. Then r3's mempool is full.
     try cluster.execute(1...5, at: [0])
-    cluster.fill(3, with: (UInt64(100)...9_000).map { cluster.request($0, by: 1) })
-    let refused = try cluster.submit(cluster.request(9_001, by: 1), to: [3])
+    cluster.fill(3, with: fullMempool(in: cluster), from: .machine(1))
+    let refused = try cluster.submit(cluster.request(90_001, by: 1), to: [3], over: 1)
     #expect(cluster.results(for: refused, from: 3) == [.refused(.busy)])
     try cluster.execute(1, by: 1, at: [0])
     #expect(cluster.haveExecuted(6))
@@ -38,12 +42,12 @@ struct BlameFaults {
   }
 
   // Red if a request that the leader has no room for counts as delayed while others are executed.
-  @Test("F44: a client that fills its share at the leader doesn't cause a view change")
+  @Test("F44: a client that fills the leader's mempool doesn't cause a view change")
   func f44AShareFullAtTheLeader() throws {
     var cluster = try ManualCluster()
-    cluster.fill(0, with: (UInt64(100)...9_000).map { cluster.request($0, by: 1) })
-    let last = [UInt64(9_001), 9_002].map { cluster.request($0, by: 1) }
-    try cluster.submit(last[0], to: [0])
+    cluster.fill(0, with: fullMempool(in: cluster), from: .machine(1))
+    let last = [UInt64(90_001), 90_002].map { cluster.request($0, by: 1) }
+    try cluster.submit(last[0], to: [0], over: 1)
     #expect(cluster.results(for: last[0], from: 0) == [.refused(.busy)])
     for request in last { try cluster.submit(request, to: [1, 2, 3]) }
     cluster.elapse(.seconds(5))
@@ -51,17 +55,17 @@ struct BlameFaults {
     #expect(last.allSatisfy { cluster.results(for: $0, from: 1).count == 1 })
   }
 
-  // Red if requests that await admission may take all the room.
+  // Red if requests that await admission can't be evicted.
   @Test(
     "F44: requests that await admission leave room for others")
   func f44FullOfClaims() throws {
     var full = try ManualCluster()
-    let claims = (0..<UInt64(Mempool.countLimit)).map { full.request(1, by: 100 + $0) }
+    let claims = (0..<UInt64(AdmissionLimits.requests)).map { full.request(1, by: 100 + $0) }
     // First only the leader is full, and then all replicas are.
     for receivers in [[0], [1, 2, 3]] {
       for index in receivers {
         for claim in claims {
-          _ = try? full.nodes[index].host.engine.mempool.add(claim, at: full.now)
+          _ = full.nodes[index].host.engine.mempool.add(claim, from: .machine(9), at: full.now)
         }
         full.perform(at: index)
       }

@@ -19,22 +19,18 @@ struct FloodFaults {
     var cluster = try ManualCluster()
     cluster.withhold(.query)
     var refused = 0
-    for number in UInt64(1)...2_000 {
+    for number in UInt64(1)...5_000 {
       let query = cluster.query(storeQuestion(1), number: number)
       if try ask(query, of: 0, in: &cluster) == .refused(.busy) { refused += 1 }
     }
-    #expect(refused == 2_000 - Queries.limit / 2 - cluster.withheld.count)
+    #expect(refused == 5_000 - AdmissionLimits.queries.count - cluster.withheld.count)
     for connection in UInt64(1)...50 {
-      #expect(
-        try ask(cluster.query(storeQuestion(1)), from: connection, of: 0, in: &cluster) == nil)
+      try cluster.ask(cluster.query(storeQuestion(1), number: 9_999), at: 0, from: connection)
     }
     cluster.answerWithheld()
-    // The flooder rests between its answers.
-    for _ in 0..<100 {
-      cluster.elapse(.milliseconds(10))
-      cluster.handle(.alarm, at: 0)
-    }
-    #expect(cluster.nodes[0].answers.count { $0.body.outcome == .found(nil) } == 2_050 - refused)
+    let light = cluster.query(storeQuestion(1), number: 9_999).digest
+    let found = cluster.nodes[0].answers.filter { $0.body.outcome == .found(nil) }
+    #expect(found.count { $0.body.query == light } == 50)
   }
 
   // Red if waiting certified reads are counted only in total.

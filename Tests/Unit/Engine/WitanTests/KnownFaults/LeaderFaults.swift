@@ -6,12 +6,14 @@ import WitanCrypto
 /// F45 and F49: leaders that do harm within the rules. Each test names the changes to the core that
 /// turn it red.
 struct LeaderFaults {
-  // Red if a backup makes room for forwarded requests.
-  @Test("F49: requests forwarded to a backup don't displace its own")
+  // Red if a full mempool evicts its latest request, whoever sent it.
+  @Test("F49: requests forwarded to a backup don't displace a light client's")
   func f49PassedOnToBackups() throws {
     var cluster = try ManualCluster(faulty: [0])
-    let others = (UInt64(100)..<UInt64(99 + Mempool.countLimit)).map { cluster.request(1, by: $0) }
-    cluster.fill(3, with: others)
+    let others = (UInt64(100)..<UInt64(99 + AdmissionLimits.requests)).map {
+      cluster.request(1, by: $0)
+    }
+    cluster.fill(3, with: others, from: .machine(9))
     let request = try cluster.submit(cluster.request(1, by: 1), to: [3])
     #expect(cluster.send(.request(cluster.request(1, by: 2)), to: 3) == .refused(.busy))
     #expect(cluster.nodes[3].host.engine.mempool[request.digest] != nil)

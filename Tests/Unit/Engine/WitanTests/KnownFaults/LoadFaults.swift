@@ -81,7 +81,7 @@ struct LoadFaults {
   @Test("F43: an application's queue keeps nothing of executed requests")
   func f43NothingOfTheExecuted() throws {
     let cluster = try ManualCluster()
-    var queue = ClientTurns()
+    var queue = FairRequestQueue()
     for number in UInt64(1)...2_000 {
       let request = cluster.request(number, by: number % 50)
       queue.append(request, from: .machine(number))

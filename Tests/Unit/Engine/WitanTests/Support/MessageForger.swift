@@ -106,7 +106,8 @@ extension MessageForger {
   ) -> Message {
     let probe = Probe(
       nonce: asker?.rounds.nonce ?? 0, sentAt: asker?.now ?? 0, isAnswer: asker != nil)
-    let body = StatusBody(isChangingView: isChangingView, stable: stable, held: held, probe: probe)
+    let body = StatusBody(
+      isChangingView: isChangingView, stable: stable, held: held, helpers: 4, probe: probe)
     return .status(seal(.status, body, epoch: epoch, view: view, at: sequence, by: id))
   }
 }

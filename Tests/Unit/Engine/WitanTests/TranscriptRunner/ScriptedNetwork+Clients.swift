@@ -107,7 +107,8 @@ extension ScriptedNetwork {
     }
   }
 
-  /// `flood c1 600 of 65536 to r1`: 600 requests of 65,536 bytes each, shown as one line.
+  /// `flood c1 600 of 65536 to r1`: 600 requests of 65,536 bytes each over a connection of their
+  /// own, shown as one line.
   mutating func flood(_ words: inout Words) throws {
     let name = try words.take("a client")
     let signer = try client(name)
@@ -122,7 +123,7 @@ extension ScriptedNetwork {
           number: number, expiry: 100,
           operations: [[UInt8](repeating: UInt8(truncatingIfNeeded: number), count: Int(size))],
           signer: signer, chain: cluster.chain)
-        handle(.request(try cluster[index].verifier.verify(request)), at: index)
+        handle(.request(try cluster[index].verifier.verify(request), from: 1), at: index)
       }
       let lines = output.dropFirst(shown.count)
       let taken = lines.count { $0.hasPrefix("  offers") }

@@ -400,10 +400,9 @@ struct NodeTests {
     try await network.run(adjusting: { if $0.address == full { $0.storage = storage } }) {
       client, nodes in
       while !nodes[3].status.isDiskFull { _ = try await client.submit([0]) }
-      // Requests are frames, too.
-      let before = nodes[3].status.metrics.receivedFrames
+      let before = nodes[3].status.metrics.droppedFrames
       for _ in 0..<20 { _ = try await client.submit([1]) }
-      #expect(nodes[3].status.metrics.receivedFrames - before < 60)
+      #expect(nodes[3].status.metrics.droppedFrames - before > 60 && nodes[3].status.executed < 10)
       storage.fault.withLock { $0 = nil }
       while nodes[3].status.executed <= 20 { try await Task.sleep(for: .milliseconds(10)) }
     }

@@ -82,7 +82,7 @@ private struct Closing<Former: ReplicatedApplication>: AdmissionPolicy {
   func admits(_ request: Request, in state: Snapshot) throws -> Bool { try state[prices[0]] == nil }
   func isPaid(_ request: Request, in state: Snapshot) -> Bool { true }
   func validate(_ block: Block, in state: Snapshot) -> Verdict { .valid }
-  func makeQueue() -> any RequestQueue { ClientTurns() }
+  func makeQueue() -> any RequestQueue { FairRequestQueue() }
   func mayRead(_ rows: RowRange, by reader: PublicKey, in state: Snapshot) -> Bool { false }
 }
 

@@ -28,9 +28,9 @@ struct GuestLimitsTests {
   func eviction() {
     var guests = GuestLimits(connections: 64)
     for origin in [1] + Array(UInt64(1)...63) { guests.add(origin) }
-    #expect(guests.crowding(after: 63) == nil)
+    #expect(guests.crowding == nil)
     guests.add(99)
-    #expect(guests.crowding(after: 99) == 1)
+    #expect(guests.crowding == 1)
     #expect(
       [(40 << 20, 1), (1 << 20, 2)].map { guests.charge(sent: $0, to: $1, at: 0) } == [
         .seconds(1), 0,

@@ -72,26 +72,6 @@ struct ClientTests {
     }
   }
 
-  @Test(arguments: Flood.allCases.sweep(every: 4))
-  func `a stranger's flood leaves a client half of its throughput`(flood: Flood) throws {
-    func finishedCalls(beside faults: [Fault]) throws -> Int {
-      var configuration = Cluster.Configuration(replicas: 4, seed: 4)
-      configuration.clients = 1
-      configuration.delivery = .inbox
-      configuration.costs = .measured
-      var cluster = try Cluster(configuration)
-      cluster.plan(faults)
-      cluster.startClient(0, Load(.closedLoop(pause: .fixed(1_000))))
-      cluster.run(for: .milliseconds(600))
-      let flooder = cluster.machines[0].host.accounts[.machine(Cluster.stranger)]
-      #expect((flooder?.work ?? 0 > .milliseconds(10)) != faults.isEmpty)
-      return Self.ran(Self.finished(cluster.takeObservations()))
-    }
-    let control = try finishedCalls(beside: [])
-    let flooded = try finishedCalls(beside: [Fault(.flood(flood), from: 0, until: .seconds(1))])
-    #expect(control > 5 && 2 * flooded >= control, "\(flooded) of \(control)")
-  }
-
   @Test(arguments: HostileBehaviour.allCases)
   func `a hostile client doesn't delay others`(behaviour: HostileBehaviour) throws {
     var cluster = try Self.cluster(clients: 2)

@@ -1,0 +1,77 @@
+/// What one sender has caused at a host.
+package struct SenderTraffic: Hashable, Sendable {
+  /// The size of its frames.
+  package internal(set) var bytes: UInt64 = 0
+  /// The size of those that no correct sender sends. Each counts as 1 KiB at least.
+  package internal(set) var invalidBytes: UInt64 = 0
+  /// The cost of its requests and queries, in the unit of budgets.
+  package internal(set) var cost: UInt64 = 0
+  /// This host's time of day when a member's latest proposal or vote arrived.
+  package internal(set) var lastVote: Timestamp?
+  /// The amount by which a member says that its clock is ahead, less the latency of its message.
+  package internal(set) var clockOffset: Duration?
+  fileprivate var lastFrame: Micros = 0
+}
+
+/// How a host's requests, or its queries, have ended.
+package struct CallStatistics: Sendable {
+  /// The upper bounds of the latencies that are counted together.
+  package static let bounds = [1, 2, 5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 5_000, 10_000].map(
+    Micros.milliseconds)
+
+  /// The number of served calls for each bound, and then the slower ones.
+  package private(set) var served = [UInt64](repeating: 0, count: bounds.count + 1)
+  package private(set) var totalLatency: Micros = 0
+  package internal(set) var refused: [Refusal: UInt64] = [:]
+  /// The frames for which the inbox had no room.
+  package internal(set) var dropped: UInt64 = 0
+
+  mutating func record(latency: Micros) {
+    served[Self.bounds.firstIndex { latency <= $0 } ?? Self.bounds.count] += 1
+    totalLatency = totalLatency + latency
+  }
+}
+
+/// Counts for the operator. Nothing that a host does depends on them.
+package struct HostStatistics: Sendable {
+  package private(set) var senders: [Sender: SenderTraffic] = [:]
+  package internal(set) var requests = CallStatistics()
+  package internal(set) var queries = CallStatistics()
+  package internal(set) var droppedFrames: UInt64 = 0
+  /// The time for which blocks were being executed.
+  package internal(set) var executionTime: Micros = 0
+
+  package init() {}
+
+  subscript(sender: Sender) -> SenderTraffic {
+    get { senders[sender] ?? SenderTraffic() }
+    _modify {
+      if senders.count >= AdmissionLimits.countedSenders { forgetOlderHalf() }
+      yield &senders[sender, default: SenderTraffic()]
+    }
+  }
+
+  mutating func recordFrame(of bytes: Int, from sender: Sender, at now: Micros) {
+    self[sender].bytes &+= UInt64(bytes)
+    self[sender].lastFrame = now
+  }
+
+  /// The sign of an overload in the time since earlier counts, or nil.
+  package func overload(since earlier: Self, over span: Micros) -> String? {
+    let count = turnedAway - earlier.turnedAway
+    if count > 0 { return "calls are refused as busy (\(count) lately)" }
+    // Clients keep their further calls back, so that none has to be refused.
+    let isSaturated = (executionTime - earlier.executionTime) * 10 > span * 9
+    return isSaturated ? "blocks are executed without a pause" : nil
+  }
+
+  private var turnedAway: UInt64 {
+    [requests, queries].reduce(0) { $0 + $1.dropped + $1.refused[.busy, default: 0] }
+  }
+
+  private mutating func forgetOlderHalf() {
+    // any order: they are sorted
+    let byAge = senders.map { ($0.value.lastFrame, $0.key) }.sorted(by: <)
+    for (_, sender) in byAge.prefix(byAge.count / 2) { senders[sender] = nil }
+  }
+}

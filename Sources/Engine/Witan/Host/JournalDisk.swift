@@ -1,0 +1,21 @@
+/// The write to the journal or the archive that is in progress.
+struct JournalDisk: Sendable {
+  private var write: (began: Micros, isAppend: Bool, isFull: Bool)?
+
+  var isFull: Bool { write?.isFull ?? false }
+
+  func isHanging(at now: Micros) -> Bool { write.map { now - $0.began > .seconds(5) } ?? false }
+
+  mutating func begin(_ action: HostAction, at now: Micros) {
+    let isAppend = if case .write = action { true } else { false }
+    write = (now, isAppend, isFull: false)
+  }
+
+  mutating func recordFull() { write?.isFull = true }
+
+  /// Returns the duration of an append.
+  @discardableResult
+  mutating func end(at now: Micros) -> Micros? {
+    write.take().flatMap { $0.isAppend ? now - $0.began : nil }
+  }
+}

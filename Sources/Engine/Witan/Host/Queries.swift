@@ -1,0 +1,79 @@
+/// The pending queries: bounded, and fair between machines by the cost of their answers (F46).
+struct Queries: Sendable {
+  struct Entry: Sendable {
+    let query: Query
+    let connection: UInt64
+    let machine: UInt64
+    let arrival: Micros
+  }
+
+  /// The state that an answer is based on.
+  enum Basis: Sendable {
+    case executed
+    /// The state of a checkpoint, without a proof.
+    case attested
+    /// The state of a checkpoint, for a client that knows the members up to this epoch.
+    case certified(CheckpointCertificate, knownEpoch: Epoch)
+
+    var hasProof: Bool { if case .certified = self { true } else { false } }
+  }
+
+  private struct Name: Hashable {
+    let query: Digest
+    let connection: UInt64
+  }
+
+  private var open: [Name: (entry: Entry, basis: Basis, root: Digest)] = [:]
+  /// The roots of the states that the embedding process reads.
+  var retained: [Digest] = []
+  private var waiting = FairQueue<UInt64, Entry>()
+
+  var isWaiting: Bool { !waiting.isEmpty }
+  var count: Int { open.count + waiting.count }
+
+  /// Queues a query. Returns those that are refused as busy.
+  mutating func add(_ entry: Entry) -> [Entry] {
+    let since = waiting.oldest(of: entry.machine)?.arrival ?? entry.arrival
+    guard entry.arrival - since < AdmissionLimits.longWait else { return [entry] }
+    let room = AdmissionLimits.queries
+    waiting.append(
+      entry, of: entry.machine, size: max(entry.query.content.count, room.bytes / room.count))
+    var refused: [Entry] = []
+    while let evicted = waiting.evict(beyond: room.bytes) { refused.append(evicted) }
+    return refused
+  }
+
+  /// The next query to answer, or nil if there is none or the threads have enough work.
+  mutating func next() -> Entry? {
+    guard open.count < AdmissionLimits.openQueries else { return nil }
+    return waiting.next { [open] machine, _ in
+      // any order: they are counted
+      open.values.count { $0.entry.machine == machine } < AdmissionLimits.openQueriesOfMachine
+    }
+  }
+
+  mutating func open(_ entry: Entry, on basis: Basis, reading root: Digest = .zero) -> QueryTicket {
+    let query = entry.query
+    open[Name(query: query.digest, connection: entry.connection)] = (entry, basis, root)
+    let isAttested = if case .attested = basis { true } else { false }
+    return QueryTicket(
+      client: query.client, query: query.digest, connection: entry.connection,
+      isAttested: isAttested)
+  }
+
+  /// The saved states that are being read, and must not be collected.
+  var roots: [Digest] { Set(retained + open.values.map(\.root)).subtracting([.zero]).sorted() }
+
+  /// Removes an answered query. Returns nil if it isn't open.
+  mutating func close(_ ticket: QueryTicket, cost: Int) -> (entry: Entry, basis: Basis)? {
+    let name = Name(query: ticket.query, connection: ticket.connection)
+    guard let (entry, basis, _) = open.removeValue(forKey: name) else { return nil }
+    waiting.charge(cost, to: entry.machine)
+    return (entry, basis)
+  }
+
+  /// A connection gets one answer for all copies of a query, and pays only for that.
+  func isOpen(_ query: Query, from connection: UInt64) -> Bool {
+    open[Name(query: query.digest, connection: connection)] != nil
+  }
+}

@@ -1,0 +1,65 @@
+import Testing
+import Witan
+import WitanCrypto
+
+/// The order in which the default application proposes requests.
+struct FairRequestQueueTests {
+  private let authority = SimulatedAuthority(seed: 5)
+
+  private func request(_ client: UInt64, _ number: UInt64) -> Request {
+    Request(
+      number: number, expiry: 100, operations: [[1]], signer: authority.signer(client),
+      chain: .zero)
+  }
+
+  @Test func `new keys get a machine no further turns`() {
+    var queue = FairRequestQueue()
+    for client in UInt64(0)..<1_000 { queue.append(request(client, 1), from: .machine(1)) }
+    _ = queue.next(count: 100, bytes: .max)
+    let honest = (1...10).map { request(5_000, $0) }
+    for request in honest { queue.append(request, from: .machine(2)) }
+    let next = queue.next(count: 20, bytes: .max)
+    #expect(next.filter(honest.map(\.digest).contains) == honest.map(\.digest))
+  }
+
+  @Test func `senders are served by their cost, but a new one waits for one round at most`() {
+    var queue = FairRequestQueue()
+    let cheap = (1...50).map { request(1, $0) }
+    let large = (UInt64(1)...2).map {
+      Request(
+        number: $0, expiry: 100, operations: [Array(repeating: 1, count: 60_000)],
+        signer: authority.signer(2), chain: .zero)
+    }
+    for request in cheap { queue.append(request, from: .machine(1)) }
+    for request in large { queue.append(request, from: .machine(2)) }
+    queue.append(request(3, 1), from: .machine(3))
+    queue.charge(1 << 20, to: .machine(3))
+    let expected = [cheap[0], large[0]] + cheap[1...] + [large[1], request(3, 1)]
+    #expect(queue.next(count: 99, bytes: .max) == expected.map(\.digest))
+  }
+
+  @Test("A removed request isn't returned, and one that is added again is")
+  func forgotten() {
+    var queue = FairRequestQueue()
+    let requests = (UInt64(1)...40).map { request($0 % 4, $0) }
+    for request in requests { queue.append(request, from: .machine(1)) }
+    queue.remove(requests.filter { $0.number % 3 == 0 }.map(\.digest))
+    let taken = queue.next(count: 99, bytes: 100_000)
+    #expect(Set(taken) == Set(requests.filter { $0.number % 3 != 0 }.map(\.digest)))
+    queue.append(requests[0], from: .machine(1))
+    queue.append(requests[0], from: .machine(1))
+    #expect(queue.next(count: 9, bytes: 999) == [requests[0].digest])
+  }
+
+  @Test("A request that is too large for the rest of a block keeps its turn")
+  func largerThanTheRest() {
+    var queue = FairRequestQueue()
+    #expect(queue.next(count: 1, bytes: 420).isEmpty)
+    let large = Request(
+      number: 1, expiry: 100, operations: [Array(repeating: 1, count: 100)],
+      signer: authority.signer(1), chain: .zero)
+    for request in [large, request(2, 1)] { queue.append(request, from: .machine(1)) }
+    #expect(queue.next(count: 9, bytes: 419).isEmpty)
+    #expect(queue.next(count: 1, bytes: 420) == [large.digest])
+  }
+}
