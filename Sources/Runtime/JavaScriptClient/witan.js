@@ -136,7 +136,10 @@ function readValue(reader) {
 /** A part of a row's key that is a public key or a digest. */
 export const fixed = bytes => ({ bytes })
 /** A part of a row's key that is a UInt64 or a Timestamp, or a narrower unsigned number. */
-export const unsigned = (number, bits = 64) => fixed(littleEndian(number, bits / 8).reverse())
+export function unsigned(number, bits = 64) {
+  if (BigInt(number) >> BigInt(bits)) throw new RangeError(`a part of a key doesn't fit into ${bits} bits`)
+  return fixed(littleEndian(number, bits / 8).reverse())
+}
 /** The same for an Int. */
 export const signed = (number, bits = 64) => unsigned(BigInt(number) + (1n << BigInt(bits - 1)), bits)
 
@@ -150,6 +153,7 @@ function keyPart(part) {
 /** The rows of a public table whose keys begin with some parts. With an `index`, the parts are those of its field. */
 export function range(table, parts = [], { index, descending = false, limit = 100 } = {}) {
   const name = utf8(index ? `${table}\0${index}` : table)
+  if (name.length < 1 || name.length > 127) throw new RangeError('the name of a table needs 1 to 127 bytes')
   const start = join([name.length], name, ...parts.map(keyPart))
   const end = start.slice(0, start.findLastIndex(byte => byte < 255) + 1)
   end[end.length - 1]++
@@ -228,7 +232,14 @@ class State {
       last = entry.key
     }
     demand(!isIndex || hasEntry || this.#find(this.root, prefix), 'the state has no such index')
+    demand(rows.length || this.#tables().some(name => equal(utf8(name), table.subarray(1))), 'the state has no such public table')
     return { rows, rest: null }
+  }
+
+  #tables() {
+    const [entry] = this.#walk(this.root, { start: [0], end: [0, 0] })
+    const list = entry && this.#value(entry)
+    return list?.length ? decode(list) : []
   }
 }
 
@@ -351,7 +362,10 @@ export class Network {
     reader.list(readMember)
     if (reader.optional(() => reader.bytes(32))) start = readSummary(reader)
     reader.finish()
-    if (checkpoint) ({ certificate: { summary: start }, membership } = readChange(new Reader(new Uint8Array(checkpoint))))
+    if (checkpoint) {
+      ({ certificate: { summary: start }, membership } = readChange(new Reader(new Uint8Array(checkpoint))))
+      demand(equal(start.members, await sha256(membership.bytes)), 'the checkpoint names other members')
+    }
     network.#terms.push({ ...membership, start })
     return network
   }
@@ -432,15 +446,19 @@ export class Network {
     return (await this.#checkReplies(new Reader(bytes), request)).replies.filter(reply => reply.epoch == this.epoch)
   }
 
-  /** Returns the call that a receipt proves. Throws `Refused` if the receipt shows that the call has failed. */
-  async verifyReceipt(bytes, expectedRequest) {
+  /**
+   * Returns the call that a receipt proves. Throws `Refused` if the receipt shows that the call has failed.
+   * Only the latest members can confirm a `newRequest`, since retired keys may be stolen. The result is null for earlier ones.
+   */
+  async verifyReceipt(bytes, newRequest) {
     const reader = new Reader(new Uint8Array(bytes))
     demand(reader.number(1) == 1, 'the receipt has an unknown version')
     const request = readRequest(reader), block = reader.big(), outcome = readOutcome(reader)
-    demand(equal(request.bytes, expectedRequest ?? request.bytes), 'the receipt is for another request')
+    demand(equal(request.bytes, newRequest ?? request.bytes), 'the receipt is for another request')
     demand(request.operations.every(operation => operation[0] < 254), "the receipt isn't that of a single call")
     const { replies, file } = await this.#checkReplies(reader, request.bytes)
     const term = this.#term(replies[0]?.epoch)
+    if (newRequest && term != this.latest) return null
     demand(replies.every(reply => reply.block == block && equal(reply.outcome.bytes, outcome.bytes)), 'a reply has another outcome')
     demand(powerOf(replies) >= term.quorum && block <= (term.end?.block ?? block), "the receipt's signers aren't a quorum for its block")
     demand(outcome.result || outcome.refusal == refusals.tooLong, "the request wasn't executed")
@@ -451,13 +469,14 @@ export class Network {
   }
 
   /** Returns the rows of a range that a proof shows, with the members that have certified them, and the state's time. */
-  async verifyRows(bytes, range) {
+  async verifyRows(bytes, range, since = 0n) {
     const reader = new Reader(new Uint8Array(bytes))
     demand(reader.number(1) == 1 && equal(reader.text(), utf8('rows')), "this isn't a proof of rows")
     reader.text()
     const certificate = readCertificate(reader), pages = reader.text(), proof = await this.#follow(reader)
     const signers = await this.#checkCertificate(certificate)
     const { root, block, epoch, time } = certificate.summary
+    demand(block >= since, `the gateway shows an old state: block ${block}, although the network has reached ${since}`)
     return { ...(await State.open(pages, root)).read(range), block, epoch, time, signers, proof }
   }
 }
@@ -506,7 +525,7 @@ export class Client {
   /** No read goes back behind a block that this client has seen. */
   #seen = 0n
   /** At this time, no state after its block had been certified. */
-  #confirmation = { time: -Infinity }
+  #confirmation
   /** The last time at which the latest known members were in office. */
   #trustedAt = 0
 
@@ -523,29 +542,29 @@ export class Client {
 
   /** Reads the first rows of a range, from a state that was the latest certified one at most `maxAge` ago. */
   async read(range, { maxAge = this.maxAge } = {}) {
-    const signal = AbortSignal.timeout(this.timeout), oldest = Date.now() - maxAge
+    const signal = AbortSignal.timeout(this.timeout)
     const { start, end, descending, limit } = range
     const question = encode({ rows: { range: { start, end, descending: descending || null }, limit } })
+    let confirmation = this.#confirmation?.age() < maxAge ? this.#confirmation : null
     for await (const _ of attempts(signal)) {
-      const since = this.#seen, confirmation = this.#confirmation
-      const found = await this.network.verifyRows((await this.#post(`rows?since=${since}&`, question, signal)).body, range)
-      demand(found.block >= since, `the gateway shows an old state: block ${found.block}, although the network has reached ${since}`)
+      confirmation ??= await this.#confirm(signal)
+      const since = this.#seen
+      const found = await this.network.verifyRows((await this.#post(`rows?since=${since}&`, question, signal)).body, range, since)
       this.#seen = larger(this.#seen, found.block)
-      const isConfirmed = confirmation.epoch == found.epoch && confirmation.block <= found.block
-      // A faulty leader can date its block five seconds ahead.
-      const currentAt = Math.max(found.time - 5_000, isConfirmed ? confirmation.time : 0)
-      if (found.epoch == this.network.epoch) this.#trustedAt = Math.max(this.#trustedAt, currentAt)
-      if (currentAt > oldest) return { ...found, currentAt: new Date(currentAt) }
-      await this.#confirm(oldest, signal)
+      const isCurrent = found.epoch == this.network.epoch && found.epoch == confirmation.epoch && found.block >= confirmation.block
+      if (isCurrent) return { ...found, currentAt: new Date(confirmation.time) }
+      confirmation = null
     }
   }
 
-  /** An idle network certifies no new states. So a quorum has to say, in answer to a new question, how far it has come. */
-  async #confirm(oldest, signal) {
-    const time = Math.max(Date.now(), oldest + 1)
+  /** Has a quorum say, in answer to a new question, how far it has come. A state's own time would need a correct clock here. */
+  async #confirm(signal) {
+    const time = Date.now(), uptime = performance.now()
     const { block, epoch } = await this.#probe(await Key.generate(), signal)
     this.#seen = larger(this.#seen, block.reached)
-    this.#confirmation = { time, epoch, block: block.bound }
+    // One clock may be set back, and the other may stand still while the machine sleeps.
+    const age = () => Math.max(Math.abs(Date.now() - time), performance.now() - uptime)
+    return this.#confirmation = { time, age, epoch, block: block.bound }
   }
 
   /** Sends a request that all members refuse, with their last block and the key's last number. */
@@ -562,7 +581,7 @@ export class Client {
         reached: valueAt(faulty + 1n, replies, value, -1), bound: valueAt(quorum, replies, value, 1),
       }))
       if (lastNumber.bound > larger(lastNumber.reached, BigInt(time) * 1000n)) continue
-      this.#trustedAt = Math.max(this.#trustedAt, time)
+      this.#trustedAt = time
       return { block, lastNumber: larger(lastNumber.reached, BigInt(time) * 1000n), epoch: replies[0].epoch }
     }
   }
@@ -577,6 +596,7 @@ export class Client {
       const { status, body } = await this.#post('requests?', join([1, 32], request), signal)
       if (status == 200) {
         const call = await this.network.verifyReceipt(body, request)
+        if (!call) continue
         this.#seen = larger(this.#seen, call.block)
         return { ...call, reply: call.replies?.at(-1) }
       }

@@ -249,6 +249,11 @@ class Proof:
                 yield key, is_link, payload
 
 
+def public_tables(proof, root):
+    _, is_link, payload = next(proof.entries(root, b"\0", b"\0\0"), (None, False, b""))
+    return read_cbor(Reader(proof.page(payload)[1:] if is_link else payload)) if payload else []
+
+
 def proven_result(question, proof, root):
     """The result that the state with this root gives for a question about rows."""
     proof, rows, keys, values, size, has_more = Proof(proof), question["rows"], [], [], 0, False
@@ -261,6 +266,9 @@ def proven_result(question, proof, root):
             break
         keys.append(key)
         values.append(value)
+    table = rows["range"]["start"][1:1 + rows["range"]["start"][0]].decode()
+    if not keys and table not in public_tables(proof, root):
+        return b"\2" + text(cbor({"noTable": {"name": table}}))
     return b"\0" + text(cbor({"keys": keys, "values": values, "hasMore": has_more}))
 
 
@@ -402,6 +410,8 @@ class Session:
 
 
 class Client(Session):
+    random = staticmethod(os.urandom)
+
     def __init__(self, genesis, seed, addresses, application="store"):
         super().__init__(genesis, seed, application)
         self.addresses, self.records = set(addresses), {}
@@ -466,7 +476,7 @@ class Client(Session):
                 other.signer for other in replies if value(other) >= value(reply)))
 
         for _ in self.attempts():
-            request = self.request(0, 0, [os.urandom(8)])
+            request = self.request(0, 0, [self.random(8)])
             for replies, power in self.tally(request, self.check_reply, lambda reply: reply.refusal == NOT_SERVING):
                 if power < self.members.quorum or replies[0].refusal == NOT_SERVING:
                     continue
@@ -500,9 +510,10 @@ class Client(Session):
     def read(self, question, mode):
         """Returns a result from a state that is no older than any that this client has seen."""
         for _ in self.attempts():
-            query = self.query(next(self.numbers), mode, 0 if mode == FAST else self.seen, question)
+            # With a number from the clock, recorded answers could fit a later query.
+            query = self.query(int.from_bytes(self.random(8), "little"), mode, 0 if mode == FAST else self.seen, question)
             for (answer, *_), power in self.tally(query, self.check_answer):
-                needed = {FAST: self.members.quorum, ATTESTED: self.members.f + 1, CERTIFIED: 0}[mode]
+                needed = 0 if mode == CERTIFIED else self.members.quorum
                 if not answer.refusal and power >= needed and answer.block >= max(self.seen, self.start.block):
                     self.seen = answer.block
                     return answer.result

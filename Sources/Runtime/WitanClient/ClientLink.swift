@@ -155,7 +155,7 @@ final class ClientLink: @unchecked Sendable {
     try? light.follow(Answer(decoding: frame).body.lineage)
     share(light)
     if light.epoch > known {
-      for digest in relays.keys { relays[digest]?.forgetReplies() }
+      for digest in relays.keys { relays[digest]?.begin(light.epoch, with: members) }
       for relay in relays.values { broadcast(relay.frame) }
     }
     for driver in drivers.values { driver.catchUp() }
@@ -178,7 +178,7 @@ final class ClientLink: @unchecked Sendable {
       relays[digest]?.callers.append(end)
       return
     }
-    var relay = RelayedRequest(request, for: end)
+    var relay = RelayedRequest(ReplyTally(for: request, among: members, in: light.epoch), for: end)
     relay.timers = [loop.after(time) { [weak self] in self?.endRelay(of: digest) }]
     relays[digest] = relay
     broadcast(relay.frame)
@@ -194,10 +194,8 @@ final class ClientLink: @unchecked Sendable {
     guard reply.statement.epoch <= light.epoch else {
       return send(lineageQuery, to: reply.signer, for: PublicKey())
     }
-    guard reply.statement.epoch == light.epoch, (try? light.verifier.verify(reply)) != nil else {
-      return
-    }
-    switch relays[digest]?.add(reply, among: members) {
+    guard let verified = try? light.verifier.verify(reply) else { return }
+    switch relays[digest]?.add(verified, among: members) {
     case .complete: endRelay(of: digest)
     case .refused:
       // The caller may need the last replies, if a faulty member is among the first.
@@ -210,7 +208,7 @@ final class ClientLink: @unchecked Sendable {
   private func endRelay(of digest: Digest) {
     guard let relay = relays.removeValue(forKey: digest) else { return }
     for timer in relay.timers { loop.cancel(timer) }
-    let result = relay.result(among: members, lineage: light.lineage)
+    let result = relay.result(lineage: light.lineage)
     // The members may have changed, and a former one replies nothing.
     if case .replies(let few, _) = result,
       !members.quorum.isReached(by: members.power(of: few.map(\.signer)))

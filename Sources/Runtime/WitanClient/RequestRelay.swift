@@ -44,16 +44,16 @@ package final class RequestRelay: Sendable {
 struct RelayedRequest {
   enum Progress { case open, refused, complete }
 
-  private let request: Request
   let frame: [UInt8]
   var callers: [(RequestRelay.Result) -> Void]
   var timers: [UInt64] = []
-  private var replies: [Reply] = []
+  private var tally: ReplyTally
+  private var lastClaim: ReplyTally.Claim?
   private var counts: [ReplicaID: Int] = [:]
 
-  init(_ request: Request, for caller: @escaping (RequestRelay.Result) -> Void) {
-    self.request = request
-    frame = Call.request(request).encoded
+  init(_ tally: ReplyTally, for caller: @escaping (RequestRelay.Result) -> Void) {
+    self.tally = tally
+    frame = Call.request(tally.request).encoded
     callers = [caller]
   }
 
@@ -63,38 +63,23 @@ struct RelayedRequest {
     return counts[member, default: 0] <= 3
   }
 
-  mutating func forgetReplies() {
-    replies = []
+  mutating func begin(_ epoch: Epoch, with members: Membership) {
+    tally = ReplyTally(for: tally.request, among: members, in: epoch)
     counts = [:]
   }
 
-  /// Adds a verified reply of the latest epoch.
-  mutating func add(_ reply: Reply, among members: Membership) -> Progress {
-    guard reply.body.client == request.client, reply.body.number == request.number else {
-      return .open
+  mutating func add(_ reply: Verified<Reply>, among members: Membership) -> Progress {
+    guard let (claim, _) = tally.add(reply) else { return .open }
+    lastClaim = claim
+    guard case .replies(let replies, _) = result(lineage: []), replies.count < members.count else {
+      return .complete
     }
-    replies = replies.filter { $0.signer != reply.signer } + [reply]
-    if confirmations(among: members) != nil || replies.count == members.count { return .complete }
     let refusers = replies.filter { !$0.body.outcome.isExecuted }.map(\.signer)
     return members.quorum.isReached(by: members.power(of: refusers)) ? .refused : .open
   }
 
-  /// The replies that equal the last one, if they prove an execution.
-  private func confirmations(among members: Membership) -> [Reply]? {
-    guard let last = replies.last, last.body.outcome.isExecuted else { return nil }
-    let equal = replies.filter {
-      $0.body == last.body && $0.statement.sequence == last.statement.sequence
-    }
-    return members.quorum.isReached(by: members.power(of: equal.map(\.signer))) ? equal : nil
-  }
-
-  func result(among members: Membership, lineage: [EpochChange]) -> RequestRelay.Result {
-    guard let equal = confirmations(among: members), let first = equal.first else {
-      return .replies(replies, lineage: lineage)
-    }
-    return .receipt(
-      Receipt(
-        for: request, first.body.outcome, at: first.statement.sequence, replies: equal,
-        lineage: lineage))
+  func result(lineage: [EpochChange]) -> RequestRelay.Result {
+    let receipt = lastClaim.flatMap { tally.receipt(for: $0, lineage: lineage) }
+    return receipt.map { .receipt($0) } ?? .replies(tally.replies, lineage: lineage)
   }
 }

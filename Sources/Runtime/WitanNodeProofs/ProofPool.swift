@@ -63,6 +63,11 @@ public final class ProofPool: Adjudicator {
     ProofWorker.trial.flatMap { rulings(on: [$0])[0].outcome.reason }
   }
 
+  /// The version of Z3 that judges this pool's claims. Blocks like ``findFault()``.
+  package func findVersion() -> SolverVersion {
+    ProofWorker.trial.map { measuredRulings(on: [$0])[0].solver } ?? .loaded
+  }
+
   /// The number of claims that are judged at the same time.
   public var width: Int { lanes.count }
 

@@ -15,6 +15,8 @@ final class WorkerSolver: NodeSolver {
         "a trial claim fails: \(fault)", remedy: "give the absolute path of a libz3.so", in: library
       )
     }
+    let version = configuration.solverLibrary == nil ? .loaded : pool.findVersion()
+    if let warning = version.warning { configuration.log(.warning, warning) }
     if !witan_can_filter_calls() {
       configuration.log(
         .warning,

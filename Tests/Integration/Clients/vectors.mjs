@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { webcrypto } from 'node:crypto'
 import { readFileSync } from 'node:fs'
-import { decode, Double, encode, fromHex, Key, Network, range, signRequest, toHex, Unproved } from '../../../Sources/Runtime/JavaScriptClient/witan.js'
+import { decode, Double, encode, fromHex, Key, Network, range, signed, signRequest, toHex, Unproved, unsigned } from '../../../Sources/Runtime/JavaScriptClient/witan.js'
 
 globalThis.crypto ??= webcrypto
 const found = readFileSync(process.argv[2], 'utf8').matchAll(/^(\w+):\n((?:  [0-9a-f]+\n)+)/gm)
@@ -33,6 +33,13 @@ for (const [bytes, first, check] of checks) {
     await assert.rejects(check(await open(), bytes.map((byte, index) => byte ^ index == place)), Unproved, `byte ${place}`)
   }
 }
+
+// The last bytes of a change of members are the new members, which the certificate must name.
+await Network.open(vectors.genesis, vectors.change)
+await assert.rejects(Network.open(vectors.genesis, vectors.change.map((byte, index) => byte ^ index == vectors.change.length - 40)), Unproved)
+
+// What doesn't fit into a key would name another row.
+for (const make of [() => range('v'.repeat(257)), () => unsigned(256, 8), () => unsigned(-1), () => signed(128, 8)]) assert.throws(make, RangeError)
 
 // From RFC 8949, appendix A.
 const values = [[1000000, '1a000f4240'], [-100, '3863'], [2n ** 64n - 1n, '1bffffffffffffffff'], [1.1, 'fb3ff199999999999a'],

@@ -9,8 +9,8 @@ import WitanStore
 
 /// Its first state has the same root as that of the store.
 private struct Counter: ReplicatedApplication {
-  static let settings = Settings(name: "counter")
-  static let counts = Table<String, Int>("counts", .public)
+  static let settings = Settings(name: "counter", tables: [KeyValueStore.values, counts])
+  static let counts = Table<String, Int>("counts")
 
   func apply(_ name: String, in tx: inout Transaction) throws -> Int {
     try tx.update(Self.counts[name], default: 0) { $0 += 1 }

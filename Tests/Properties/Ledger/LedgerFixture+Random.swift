@@ -36,10 +36,10 @@ extension LedgerFixture {
       let nonce = try ledger.account(of: person.publicKey).nonce + (draw.chance(0.9) ? 0 : 1)
       let receiver = draw.chance(0.5) ? owner : Self.person(draw.integer(in: 0...Self.people))
       return (person, [.transfer(to: receiver.publicKey, amount: amount, nonce: nonce)])
-    case 2, 3: return (person, settlement(&draw, silent: silent))
+    case 2, 3: return (person, try settlement(&draw, silent: silent))
     case 4:
       guard !silent.contains(validator) else { return (person, []) }
-      if draw.chance(0.3) { return (person, [try refutation(of: validator)]) }
+      if draw.chance(0.3) { return (person, [.denounce(try falseVote(of: validator))]) }
       return (person, [.convict(doubleSigning(validator, at: draw.integer(in: 1...9)))])
     case 5:
       guard !silent.contains(validator) else { return (person, []) }
@@ -51,9 +51,11 @@ extension LedgerFixture {
     }
   }
 
-  private mutating func settlement(_ draw: inout Draw, silent: Set<Int>) -> [LedgerOperation] {
+  private mutating func settlement(_ draw: inout Draw, silent: Set<Int>) throws -> [LedgerOperation]
+  {
+    let theorem = try newTheorem()
     let outcome = ClaimOutcome(
-      claim: newClaim(), .proved, difficulty: draw.integer(in: 0...3_000_000))
+      claim: theorem.claim.digest, .proved, difficulty: draw.integer(in: 0...3_000_000))
     let able = (0..<seats).filter { index in
       guard !silent.contains(index), let validator = try? self.validator(index) else {
         return false
@@ -62,6 +64,6 @@ extension LedgerFixture {
     }
     let attackers: Set<Int> = draw.chance(0.4) ? Set(able.filter { _ in draw.chance(0.2) }) : []
     let verdicts = verdicts(outcome, by: draw.shuffled(able), attackers: attackers)
-    return [.settle(VerdictCertificate(verdicts))]
+    return [.prove(theorem), .settle(VerdictCertificate(verdicts))]
   }
 }

@@ -40,7 +40,6 @@ struct LedgerFixture {
       applicationName: Ledger.Rules.settings.name,
       applicationRoot: ledger.root)
     ledger.network = Ledger.Network(genesis: genesis, scheme: .simulated(Self.authority))
-    ledger.network?.recordsClaims = false
     ledger.leavesTransitions = true
     first = ledger
   }
@@ -97,9 +96,17 @@ struct LedgerFixture {
     try block([(signer, [operation])]).first ?? .done
   }
 
-  mutating func newClaim() -> Digest {
+  mutating func newTheorem() throws -> SignedClaim {
     claims += 1
-    return withUnsafeBytes(of: claims.littleEndian) { SHA256.hash($0) }
+    let claim = try Claim("theorem", script: Array("(assert (< \(claims) 0))".utf8))
+    return SignedClaim(claim, author: Self.person(0), chain: chain)
+  }
+
+  /// Executes a block that proves a new claim.
+  mutating func proveClaim() throws -> Digest {
+    let theorem = try newTheorem()
+    _ = try ask(Self.person(0), .prove(theorem))
+    return theorem.claim.digest
   }
 
   func verdict(_ validator: Int, _ outcome: ClaimOutcome) -> SignedOutcome {
@@ -115,14 +122,19 @@ struct LedgerFixture {
     return validators.map { verdict($0, attackers.contains($0) ? denial : outcome) }
   }
 
-  /// The report of a validator's verdict on a new, false claim.
-  mutating func refutation(of validator: Int, finding: ClaimOutcome.Finding = .proved) throws
-    -> LedgerOperation
-  {
-    let claim = try Claim(newClaim().hex, script: Array("(declare-const p Bool)(assert p)".utf8))
-    return .refute(
-      verdict(validator, ClaimOutcome(claim: claim.digest, finding)), claim: claim,
-      counterexample: Array("(define-fun p () Bool true)".utf8))
+  /// A validator's vote for a block with a false claim.
+  func falseVote(of validator: Int) throws -> FalseVote {
+    let claim = try Claim("false", script: Array("(declare-const p Bool)(assert p)".utf8))
+    let proof = LedgerOperation.prove(SignedClaim(claim, author: Self.person(0), chain: chain))
+    let request = Request(
+      number: 1, expiry: 9, operations: [proof.encoded], signer: Self.person(0), chain: chain)
+    let block = Block(
+      height: 1, previous: .zero, proposer: 0, timestamp: 1, epoch: 0, requests: [request])
+    let vote = Statement(.prepare, epoch: 0, view: 0, sequence: 1, digest: block.digest).signed(
+      by: ReplicaID(UInt32(validator)), with: Self.validator(validator), chain: chain)
+    return FalseVote(
+      vote: vote, block: BlockExcerpt(block, at: [0]),
+      counterexample: .init(to: claim, values: Array("(define-fun p () Bool true)".utf8)))
   }
 
   /// Two conflicting prepares of a validator.

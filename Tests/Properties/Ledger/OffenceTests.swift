@@ -2,31 +2,21 @@ import Testing
 import Witan
 import WitanCrypto
 import WitanLedger
+import WitanProofs
 import WitanPropertyKit
 
-/// Penalties for false verdicts, and for nothing else.
+/// Penalties for false votes, and for nothing else.
 struct OffenceTests {
   @Test(.cases(150)) func `P5 a false verification is rejected and recorded`() {
     property { draw in
       var fixture = try LedgerFixture(stakes: Array(repeating: .tokens(2_000), count: 7))
       let order = draw.shuffled(Array(0..<7))
-      let attackers = Set(draw.shuffled(order).prefix(draw.integer(in: 1...5)))
+      let attackers = Set(draw.shuffled(order).prefix(draw.integer(in: 1...2)))
       let outcome = ClaimOutcome(
-        claim: fixture.newClaim(), .proved, difficulty: draw.integer(in: 1...1_000_000))
+        claim: try fixture.proveClaim(), .proved, difficulty: draw.integer(in: 1...1_000_000))
       let verdicts = fixture.verdicts(outcome, by: order, attackers: attackers)
-      let before = fixture.ledger
-      let receipt = try fixture.ask(
-        LedgerFixture.person(0), .settle(VerdictCertificate(verdicts)))
-      draw.cover(atLeast: 0.2, "the attackers are outvoted", when: attackers.count <= 2)
-      draw.cover(atLeast: 0.2, "no side has a quorum", when: (3...4).contains(attackers.count))
-      guard attackers.count < 5 else {
-        // Five of seven are a quorum, which is beyond the fault bound.
-        return #expect(receipt == .done)
-      }
-      guard attackers.count <= 2 else {
-        #expect(receipt == .refused(.noQuorum, operation: 0))
-        return #expect(fixture.ledger.root == before.root)
-      }
+      #expect(
+        try fixture.ask(LedgerFixture.person(0), .settle(VerdictCertificate(verdicts))) == .done)
       guard case .claim(let settled)? = try fixture.ledger.record(.claim(outcome.claim)) else {
         Issue.record("the claim isn't settled")
         return
@@ -46,7 +36,7 @@ struct OffenceTests {
   @Test(.cases(150)) func `P16 false verification costs stake`() {
     property { draw in
       var economy = Economy()
-      economy.falseVerdictPenalty = draw.integer(in: 1...10_000)
+      economy.falseVotePenalty = draw.integer(in: 1...10_000)
       economy.whistleblowerShare = draw.integer(in: 0...10_000)
       economy.reportDelay = .microseconds(1)
       economy.forfeit = draw.chance(0.5) ? .burnt : .redistributed
@@ -55,14 +45,14 @@ struct OffenceTests {
           Amount(draw.integer(in: 1_000_000_000...1_300_000_000))
         }, economy: economy)
       let attacker = draw.integer(in: 0...3)
-      let report = try fixture.refutation(of: attacker)
+      let report = LedgerOperation.denounce(try fixture.falseVote(of: attacker))
       let informer = LedgerFixture.person(1)
       let (stake, purse) = (try fixture.validator(attacker).stake, try fixture.balance(informer))
       _ = try fixture.ask(
         informer, fixture.ledger.deposit(for: report, by: informer.publicKey))
       #expect(try fixture.ask(informer, report) == .done)
-      let taken = stake.share(economy.falseVerdictPenalty, of: 10_000)
-      let rate = economy.falseVerdictPenalty * economy.whistleblowerShare
+      let taken = stake.share(economy.falseVotePenalty, of: 10_000)
+      let rate = economy.falseVotePenalty * economy.whistleblowerShare
       let share = try stake.minus(taken).share(rate, of: 100_000_000)
       #expect(try fixture.validator(attacker).stake == stake.minus(taken).minus(share))
       #expect(try fixture.validator(attacker).slashed == taken.plus(share))
@@ -91,7 +81,7 @@ struct OffenceTests {
         try fixture.ask(LedgerFixture.owner(poor), .unstake(id, amount: taken)) == .done)
       let isBelow = try fixture.validator(poor).stake < fixture.first.economy.minimumStake
       draw.cover(atLeast: 0.5, "a validator has less than the minimum", when: isBelow)
-      let outcome = ClaimOutcome(claim: fixture.newClaim(), .proved, difficulty: 1_000)
+      let outcome = ClaimOutcome(claim: try fixture.proveClaim(), .proved, difficulty: 1_000)
       let all = VerdictCertificate(fixture.verdicts(outcome, by: Array(0..<7)))
       let receipt = try fixture.ask(LedgerFixture.person(0), .settle(all))
       #expect(receipt == (isBelow ? .refused(.notMember, operation: 0) : .done))
@@ -117,19 +107,10 @@ struct OffenceTests {
     }
   }
 
-  @Test(.cases(10)) func `only calling a false claim proved is an offence`() {
-    property { draw in
-      var fixture = try LedgerFixture(drawing: &draw)
-      let report = try fixture.refutation(of: 0, finding: draw.chance(0.5) ? .undecided : .refuted)
-      try expectEqual(
-        fixture.ask(LedgerFixture.person(0), report), .refused(.noOffence, operation: 0))
-    }
-  }
-
   @Test(.cases(100)) func `P30 unsigned or badly signed words change nothing`() {
     property { draw in
       var fixture = try LedgerFixture(drawing: &draw)
-      let settled = ClaimOutcome(claim: fixture.newClaim(), .proved, difficulty: 5)
+      let settled = ClaimOutcome(claim: try fixture.proveClaim(), .proved, difficulty: 5)
       let by = Array(0..<fixture.seats)
       _ = try fixture.ask(
         LedgerFixture.person(0), .settle(VerdictCertificate(fixture.verdicts(settled, by: by))))
@@ -144,13 +125,14 @@ struct OffenceTests {
         }
         return try #require(Signature(bytes: bytes))
       }
-      let open = ClaimOutcome(claim: fixture.newClaim(), .proved, difficulty: 7)
+      let open = ClaimOutcome(claim: try fixture.proveClaim(), .proved, difficulty: 7)
       var verdicts = fixture.verdicts(open, by: by)
       let good = verdicts[culprit]
       verdicts[culprit] = SignedOutcome(good.outcome, by: id, signature: try spoilt(good.signature))
-      guard case .refute(let real, let claim, let values) = try fixture.refutation(of: culprit)
-      else { return }
-      let lie = SignedOutcome(real.outcome, by: id, signature: try spoilt(real.signature))
+      let real = try fixture.falseVote(of: culprit)
+      let vote = SignedStatement(
+        statement: real.vote.statement, signer: id, signature: try spoilt(real.vote.signature))
+      let lie = FalseVote(vote: vote, block: real.block, counterexample: real.counterexample)
       guard case .conflict(let one, let two) = fixture.doubleSigning(culprit, at: 3) else { return }
       let false2 = SignedStatement(
         statement: two.statement, signer: id, signature: try spoilt(two.signature))
@@ -161,7 +143,7 @@ struct OffenceTests {
       let root = fixture.ledger.root
       for (operation, refusal) in [
         (.settle(VerdictCertificate(verdicts)), .badSignature),
-        (.refute(lie, claim: claim, counterexample: values), .badSignature),
+        (.denounce(lie), .noOffence),
         (.convict(.conflict(one, false2)), .noOffence),
         (.register(50, key: key.publicKey, signature: registration), .badSignature),
       ] as [(LedgerOperation, LedgerRefusal)] {
@@ -183,7 +165,7 @@ struct OffenceTests {
       for _ in 0..<draw.integer(in: 1...30) {
         let isRight = !draw.chance(rate)
         verdicts.append(isRight)
-        let outcome = ClaimOutcome(claim: fixture.newClaim(), .proved, difficulty: 1)
+        let outcome = ClaimOutcome(claim: try fixture.proveClaim(), .proved, difficulty: 1)
         let certificate = VerdictCertificate(
           fixture.verdicts(outcome, by: Array(0..<4), attackers: isRight ? [] : [2]))
         _ = try fixture.ask(LedgerFixture.person(0), .settle(certificate))

@@ -16,7 +16,7 @@ struct RewardTests {
       let difficulties = (0..<3).map { _ in draw.integer(in: UInt64(0)...20_000_000) }.sorted()
       let rewards = try difficulties.map { difficulty in
         var fixture = fixture
-        let outcome = ClaimOutcome(claim: .zero, .proved, difficulty: difficulty)
+        let outcome = ClaimOutcome(claim: try fixture.proveClaim(), .proved, difficulty: difficulty)
         let verdicts = fixture.verdicts(outcome, by: Array(0..<fixture.seats))
         #expect(
           try fixture.ask(LedgerFixture.person(0), .settle(VerdictCertificate(verdicts))) == .done)
@@ -35,7 +35,7 @@ struct RewardTests {
       let order = draw.shuffled(Array(0..<count))
       let attackers = Set(draw.shuffled(order).prefix(draw.integer(in: 0...(count - 1) / 3)))
       let outcome = ClaimOutcome(
-        claim: fixture.newClaim(), .proved, difficulty: draw.integer(in: 1...5_000_000))
+        claim: try fixture.proveClaim(), .proved, difficulty: draw.integer(in: 1...5_000_000))
       let verdicts = fixture.verdicts(outcome, by: order, attackers: attackers)
       #expect(
         try fixture.ask(LedgerFixture.person(0), .settle(VerdictCertificate(verdicts))) == .done)
@@ -60,9 +60,9 @@ struct RewardTests {
       var fixture = try LedgerFixture(drawing: &draw)
       try fixture.live(&draw, blocks: 2)
       let before = fixture
-      let outcomes = (0..<draw.integer(in: 1...3)).map { _ in
+      let outcomes = try (0..<draw.integer(in: 1...3)).map { _ in
         ClaimOutcome(
-          claim: fixture.newClaim(), .proved, difficulty: draw.integer(in: 0...3_000_000))
+          claim: try fixture.proveClaim(), .proved, difficulty: draw.integer(in: 0...3_000_000))
       }
       try fixture.block(
         outcomes.map {
@@ -89,16 +89,16 @@ struct RewardTests {
     }
   }
 
-  @Test(.cases(100)) func `P18 rewards are paid in the decision that finalises the block`() {
+  @Test(.cases(100)) func `P18 rewards are paid in the block that settles their claim`() {
     property { draw in
       var fixture = try LedgerFixture(drawing: &draw)
       let outcome = ClaimOutcome(
-        claim: fixture.newClaim(), .proved, difficulty: draw.integer(in: 1_000...3_000_000))
+        claim: try fixture.proveClaim(), .proved, difficulty: draw.integer(in: 1_000...3_000_000))
       let verdicts = fixture.verdicts(outcome, by: draw.shuffled(Array(0..<fixture.seats)))
       _ = try fixture.ask(LedgerFixture.person(0), .settle(VerdictCertificate(verdicts)))
       let paid = try (0..<fixture.seats).map { try fixture.validator($0).earned }
       #expect(paid.allSatisfy { $0 > 0 })
-      #expect(fixture.transitions.count == 1 && fixture.transitions[0].height == fixture.height)
+      #expect(fixture.transitions.last?.height == fixture.height)
       try fixture.block([])
       #expect(try (0..<fixture.seats).map { try fixture.validator($0).earned } == paid)
     }

@@ -54,7 +54,8 @@ public struct ValidatorAgent: NodeAgent {
     // Validators take turns, because each report costs a fee.
     let turn = now + .seconds(5) * UInt64(host.replica.id.rawValue % 16)
     var offences: Set<Offence> = []
-    for vote in exchange(&falseVotes, with: []) where offences.insert(Offence(vote)).inserted {
+    for vote in exchange(&falseVotes, with: [])
+    where offences.insert(Offence(vote, under: ledger.economy)).inserted {
       agent.add(.denounce(vote), at: turn)
     }
     return agent.nextRequest(by: signer.publicKey, to: ledger, at: now).map(\.encoded)

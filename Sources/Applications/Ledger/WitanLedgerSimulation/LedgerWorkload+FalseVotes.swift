@@ -13,13 +13,14 @@ extension LedgerWorkload {
   func observe(_ observation: Observation, in run: inout Run) {
     let node = observation.node
     guard run.oracle.context.isCorrect(node) else { return }
+    if run.cluster.configuration.wrongSolvers == .all { inform(of: observation, in: &run) }
     switch observation.event {
     case .report(.evidence(let proof)):
       run.duties.agent.add(.convict(proof), at: Timestamp(observation.time))
     case .executed:
       let events = run.cluster.machines[node].host.application.output.events(of: Ledger.Rules.self)
       for case .slashed(let id, let kind, _) in events
-      where (kind == .falseVote || kind == .falseVerdict) && !run.oracle.context.isFaulty(id) {
+      where kind == .falseVote && !run.oracle.context.mayVoteAgainstQuorum(id) {
         run.cluster.observe(.lapsed("the correct \(id) is slashed", kind: .falseEvidence), at: node)
       }
     case .died: run.duties.detectors[node] = nil
@@ -38,16 +39,33 @@ extension LedgerWorkload {
     }
   }
 
+  private func inform(of observation: Observation, in run: inout Run) {
+    var proofs: [FalseVote] = []
+    if case .delivered(let message, _) = observation.event, let signed = message.signed {
+      proofs = run.duties.informer.record(signed).map { [$0] } ?? []
+    } else if case .validated(let block, .valid) = observation.event, let examiner = run.examiner {
+      proofs = run.duties.informer.refuse(block, examiner)
+    }
+    for proof in proofs { submit(proof, in: &run) }
+  }
+
+  /// Returns false if the offence was submitted before.
+  @discardableResult
+  private func submit(_ proof: FalseVote, in run: inout Run) -> Bool {
+    guard let economy = Ledger(run.cluster.application)?.economy,
+      run.duties.denounced.insert(Offence(proof, under: economy)).inserted
+    else { return false }
+    let now = run.cluster.now
+    run.duties.agent.add(.denounce(proof), at: Timestamp(now))
+    return true
+  }
+
   /// Every correct machine finds the proof, which is verified and submitted once.
   private func denounce(_ proof: FalseVote, by node: Int, in run: inout Run) {
     run.cluster.observe(
       .denounced(Denunciation(of: proof.vote, for: proof.block.header, encoded: proof.encoded)),
       at: node)
-    guard run.duties.denounced.insert(Offence(proof)).inserted, let examiner = run.examiner else {
-      return
-    }
-    let now = run.cluster.now
-    run.duties.agent.add(.denounce(proof), at: Timestamp(now))
+    guard submit(proof, in: &run), let examiner = run.examiner else { return }
     do {
       _ = try FalseVote(decoding: proof.encoded).verify(
         by: run.cluster.machines[node].host.verifier, examiner)
@@ -68,8 +86,10 @@ extension LedgerWorkload {
         chain: context.chain)
     }
     let claims: [SignedClaim?]
-    switch number % 6 {
-    case 0: claims = [SampleClaims.falseClaim(number, by: author, chain: context.chain)]
+    // A leader proposes only a few invalid blocks, so the kind is drawn.
+    var draw = context.draw.split("false claim", number)
+    switch draw.integer(in: 0...7) {
+    case 0, 6, 7: claims = [SampleClaims.falseClaim(number, by: author, chain: context.chain)]
     case 1:
       claims = [
         claim("(assert false)").map {

@@ -18,8 +18,7 @@ struct LedgerWorkload: Workload {
     }
     let first = try Deployment(Ledger.Rules(ledgerGenesis))
     let genesis = try configuration.genesis(of: first, members: ledgerGenesis.members)
-    var network = Ledger.Network(genesis: genesis, scheme: scheme)
-    network.recordsClaims = configuration.judging != .none
+    let network = Ledger.Network(genesis: genesis, scheme: scheme)
     let rules = Ledger.Rules(ledgerGenesis, network: network)
     return (genesis, Deployment(rules, state: first.state))
   }
@@ -56,10 +55,8 @@ struct LedgerWorkload: Workload {
     requests.reduce(0) { $0 + $1.operations.count(where: LedgerOperation.carriesClaim) }
   }
 
-  /// With checked claims, nothing else is settled.
   func milestones(in run: Run) throws -> [Milestone] {
-    try run.cluster.configuration.judging != .none && run.bestLedger?.supply().rewarded ?? 0 > 0
-      ? [.claimPaid] : []
+    try run.bestLedger?.supply().rewarded ?? 0 > 0 ? [.claimPaid] : []
   }
 
   /// Each member stakes ten thousand tokens for each unit of voting power, or less if the total

@@ -40,6 +40,8 @@ extension Run {
     var agent = LedgerAgent(batchDelay: .zero)
     var detectors: [Int: FalseVoteDetector] = [:]
     var denounced: Set<Offence> = []
+    /// An attacker that sees all votes, has a sound solver, and reports members with wrong ones.
+    var informer = FalseVoteDetector()
   }
 
   var duties: Duties {
@@ -73,12 +75,16 @@ extension Run {
   private mutating func operations(_ ledger: Ledger, of author: Signer) -> [LedgerOperation] {
     let own = author.publicKey
     if draw.chance(0.5) {
-      for _ in 0..<(cluster.configuration.judging == .none ? 1 : max(1, load.operations)) {
-        giveVerdicts(ledger)
-      }
+      for _ in 0..<max(1, load.operations) { giveVerdicts(ledger) }
     }
     let due = duties.agent.nextRequest(by: own, to: ledger, at: Timestamp(cluster.now))
     if !due.isEmpty { return due }
+    if cluster.configuration.wrongSolvers == .all, draw.chance(0.25),
+      let claim = SampleClaims.falseClaim(asked, by: author, chain: cluster.genesis.digest)
+    {
+      // A refused operation rolls the request back, so that the ledger has no record of the claim.
+      return [.prove(claim)] + (draw.chance(0.5) ? [.withdraw(ReplicaID(.max))] : [])
+    }
     if cluster.configuration.judging != .none, draw.chance(0.75) { return proofs(by: author) }
     let nonce = (try? ledger.account(of: own).nonce) ?? 0
     let clients = cluster.clients.map(\.signer.publicKey)
@@ -98,15 +104,8 @@ extension Run {
     }
   }
 
-  /// Each machine's outcome of a claim to settle: of a proved claim, or a made-up one if claims
-  /// aren't checked.
+  /// Each machine's outcome of a proved claim that isn't settled yet.
   private mutating func outcomes(_ ledger: Ledger) -> [ClaimOutcome]? {
-    guard cluster.configuration.judging != .none else {
-      let outcome = ClaimOutcome(
-        claim: SHA256.hash(Array("claim \(asked)".utf8)), .proved,
-        difficulty: draw.integer(in: 1...2_000_000))
-      return Array(repeating: outcome, count: cluster.machines.count)
-    }
     let index = duties.unsettled.firstIndex {
       (try? ledger.record(.proof($0.digest))) != .some(nil)
     }
@@ -118,14 +117,13 @@ extension Run {
   }
 
   /// The validators' verdicts on a claim, in random order. `silent` ones give none;
-  /// `wrong-verdicts` ones sometimes deny it, and call a false claim proved instead.
+  /// `wrong-verdicts` ones sometimes deny it.
   private mutating func giveVerdicts(_ ledger: Ledger) {
     guard let epochMembers = try? ledger.epochMembers(), let outcomes = outcomes(ledger) else {
       return
     }
     let denial = ClaimOutcome(claim: outcomes[0].claim, .refuted)
     var verdicts: [SignedOutcome] = []
-    var refutations: [LedgerOperation] = []
     // As many as fit into a request, with room for other operations.
     let limit = Int(cluster.configuration.parameters.requestByteLimit) - 4_096
     for seat in draw.shuffled(epochMembers.seats).prefix(limit / SignedOutcome.encodedSize) {
@@ -141,29 +139,12 @@ extension Run {
         isFalse ? denial : outcomes[machine], by: seat.id, with: cluster.machines[machine].signer,
         chain: cluster.genesis.digest)
       verdicts.append(verdict)
-      if isFalse, let report = refutation(ofMachine: machine) { refutations.append(report) }
     }
-    // A made-up claim has no record at which verdicts could wait, and large networks would take too
-    // long.
-    let isJoint = cluster.configuration.judging == .none || verdicts.count > 16
-    let parts = isJoint ? [verdicts] : verdicts.map { [$0] }
-    for operation in parts.map({ .settle(VerdictCertificate($0)) }) + refutations {
-      duties.agent.add(operation, at: Timestamp(cluster.now))
+    // One by one, large networks would take too long.
+    let parts = verdicts.count > 16 ? [verdicts] : verdicts.map { [$0] }
+    for part in parts {
+      duties.agent.add(.settle(VerdictCertificate(part)), at: Timestamp(cluster.now))
     }
-  }
-
-  /// A machine's verdict that a false claim is proved, with the counterexample.
-  private func refutation(ofMachine index: Int) -> LedgerOperation? {
-    let signer = cluster.machines[index].signer
-    let chain = cluster.genesis.digest
-    guard let claim = SampleClaims.falseClaim(asked, by: signer, chain: chain)?.claim else {
-      return nil
-    }
-    let verdict = SignedOutcome(
-      ClaimOutcome(claim: claim.digest, .proved, difficulty: 1), by: cluster.machines[index].id,
-      with: signer, chain: chain)
-    return .refute(
-      verdict, claim: claim, counterexample: Array(SampleClaims.counterexample(asked).utf8))
   }
 
   private func isCast(_ machine: Int, as role: String) -> Bool {

@@ -12,6 +12,8 @@ public enum Aborted: Error, Hashable, Codable, CustomStringConvertible {
   case unwritable(table: String)
   /// A row doesn't have the table's types.
   case unreadable(table: String)
+  /// A read has found nothing, in a table that the revision in effect doesn't list in its settings.
+  case noTable(name: String)
   /// The table has no index for this look-up in the revision in effect.
   case noIndex(table: String)
   /// A reply, error, answer, event or alarm can't be encoded, or is too large.
@@ -41,6 +43,8 @@ public enum Aborted: Error, Hashable, Codable, CustomStringConvertible {
     case .unwritable(let table): "a row of '\(table)' \(limit); split it into several rows"
     case .unreadable(let table):
       "a row of '\(table)' has other types; give each table its own name, and make new fields optional"
+    case .noTable(let name):
+      "there is no table '\(name)' with this access; correct it, or list it in the application's settings"
     case .noIndex(let table):
       "'\(table)' has no index for this look-up; the revision in effect must declare one, and list the table in its settings"
     case .tooLarge: "a reply, error, answer, event or alarm \(limit)"

@@ -237,7 +237,7 @@ public struct Deployment: Sendable {
     judge: (any Provable) -> Ruling = { $0.judgeInThisProcess() }
   ) -> ClientFailure? {
     requirement(for: requests, under: parameters).flatMap {
-      $0.objection(Rulings(on: $0.claims, by: judge))
+      $0.objection(Rulings(on: $0.judged, by: judge))
     }
   }
 
@@ -320,8 +320,11 @@ public struct Deployment: Sendable {
       range.isValid, range.isPublic
     else { return nil }
     do {
-      return CallResult(try RowList(range, limit: limit, in: state.countingPages), limit: .max)
-        .encoded
+      let rows = try RowList(range, limit: limit, in: state.countingPages)
+      if rows.keys.isEmpty, try state.listsTable(of: range) == false {
+        throw Aborted.noTable(name: range.table)
+      }
+      return CallResult(rows, limit: .max).encoded
     } catch let error as Aborted { return CallResult.aborted(error).encoded }
   }
 

@@ -66,7 +66,7 @@ extension ReplicatedApplication {
 
   func firstState() throws -> StateMap {
     var state = StateMap()
-    state.put(ReservedKey.marker, [])
+    try state.list(Self.settings.tables)
     state.revision = Self.settings.revision
     try transact(on: &state) { tx in
       try tx.buildIndexes()
@@ -81,6 +81,7 @@ extension ReplicatedApplication {
   ) throws {
     let events = try transact(on: &state, in: header.height, at: header.timestamp) { tx in
       tx.state.map.revision = Self.settings.revision
+      try tx.state.map.list(Self.settings.tables)
       // Meanwhile a table has rows of both revisions' types.
       tx.indexedTables = []
       try migrate(in: &tx)

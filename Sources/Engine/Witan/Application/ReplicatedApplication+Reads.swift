@@ -42,6 +42,14 @@ extension ReplicatedApplication {
     guard isAllowed == true else { throw Aborted.forbidden }
   }
 
+  /// Otherwise a table with a wrong name or access would seem to be empty.
+  private static func requireTable(of range: RowRange) throws(Aborted) {
+    let (tables, prefix) = (settings.tables, range.tablePrefix)
+    guard tables.isEmpty || tables.contains(where: { $0.prefix == prefix }) else {
+      throw .noTable(name: range.table)
+    }
+  }
+
   /// The bytes of a row, or none if it is absent. Even the smallest budget is enough for one row.
   func read(row key: [UInt8], for reader: PublicKey, in state: Snapshot) throws -> [UInt8] {
     let range = RowRange(start: key, end: key + [0])
@@ -50,6 +58,7 @@ extension ReplicatedApplication {
     try requirePermission(for: range, of: reader, in: state)
     // The host notices a page that can't be read.
     let value = (try? state.map.value(of: key)) ?? []
+    if value.isEmpty { try Self.requireTable(of: range) }
     state.meter.count(rows: 0, bytes: key.count + value.count)
     return value
   }
@@ -65,6 +74,7 @@ extension ReplicatedApplication {
       guard range.isValid else { throw Aborted.malformed }
       try requirePermission(for: range, of: reader, in: state)
       let rows = try RowList(range, limit: limit, in: state.map)
+      if rows.keys.isEmpty { try Self.requireTable(of: range) }
       meter.count(rows: rows.keys.count * (range.isIndex ? 2 : 1))
       return CallResult(rows, limit: .max)
     case .events(let cursor):

@@ -108,7 +108,7 @@ public struct ApplicationSettings: Sendable {
   /// all revisions.
   public let sharesRequests: Bool
   /// The tables and single rows. The engine keeps their indexes, and the application's program
-  /// reads them by name.
+  /// reads them by name. List all or none. Only a listed table can prove that a row is absent.
   public let tables: [TableLayout]
   let indexedTables: [TableLayout]
 

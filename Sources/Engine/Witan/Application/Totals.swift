@@ -15,7 +15,8 @@ enum ReservedKey: UInt8 {
   case failedAlarm
 
   /// A public row that always exists. Without it, the proof that a public row is absent could be a
-  /// page of private ones.
+  /// page of private ones. It contains the names of the public tables, if the application lists its
+  /// tables.
   static let marker = [Access.public.rawValue]
 
   func callAsFunction(_ numbers: UInt64...) -> [UInt8] {

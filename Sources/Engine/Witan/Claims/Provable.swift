@@ -24,14 +24,26 @@ public struct ProofRequirement: Sendable {
   }
 
   public let claims: [any Provable]
+  /// The claims that a quorum's solvers must refute.
+  private var falsehoods: [any Provable] = []
   private var refusal: Finding?
 
   public init(_ claims: [any Provable]) { self.claims = claims }
+
+  /// Also demands that a quorum refutes some claims, as a report of a false claim may.
+  public init(_ claims: [any Provable], refuting falsehoods: [any Provable]) {
+    self.claims = claims
+    self.falsehoods = falsehoods
+  }
+
+  /// All claims that need a ruling.
+  var judged: [any Provable] { claims + falsehoods }
 
   /// Demands all that the parts demand.
   init(joining parts: [Self]) {
     refusal = parts.lazy.compactMap(\.refusal).first
     claims = refusal == nil ? parts.flatMap(\.claims) : []
+    falsehoods = refusal == nil ? parts.flatMap(\.falsehoods) : []
   }
 
   /// Refuses the request without asking a solver. That isn't final if it depends on a parameter.
@@ -54,13 +66,15 @@ public struct ProofRequirement: Sendable {
   func finding(under rulings: Rulings) -> Finding {
     if let refusal { return refusal }
     var finding = Finding.proved
-    for claim in claims {
+    for (index, claim) in judged.enumerated() {
       let ruling = rulings[claim] ?? .missing
-      if ruling.isProved { continue }
+      // A replica whose solver wrongly proves a falsehood follows the quorum that refutes it.
+      let isFalsehood = index >= claims.count
+      if isFalsehood ? ruling.isRefuted : ruling.isProved { continue }
       let reason = "'\(claim.title)' is \(ruling.outcome)"
       if case .rejected(.unavailable) = ruling.outcome {
         finding = .unjudged(reason: reason)
-      } else if !ruling.isInconclusive {
+      } else if !ruling.isInconclusive, !isFalsehood {
         return .refused(reason: reason)
       } else if finding == .proved {
         finding = .inconclusive(reason: reason)

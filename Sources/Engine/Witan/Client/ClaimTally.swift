@@ -10,6 +10,8 @@ struct ClaimTally<Claim: Hashable & Sendable>: Sendable {
 
   func claim(of seat: Seat) -> Claim? { claims[seat.index] }
 
+  func power(of claim: Claim) -> VotingPower { powers[claim] ?? 0 }
+
   /// Replaces a member's claim. Returns the voting power of all members with the same claim.
   mutating func record(_ claim: Claim, of seat: Seat, members: Membership) -> VotingPower {
     let power = members[seat].power

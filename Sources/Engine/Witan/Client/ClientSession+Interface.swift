@@ -23,8 +23,8 @@ extension ClientSession {
     /// One replica's answer with a proof, from a certified state after `since` or later. It may not
     /// be the latest state, but is never older than one that the session has seen.
     case certified(since: SequenceNumber)
-    /// Equal answers of members with more than f voting power, from one certified state after
-    /// `since` or later. It is unanswered if their latest certified states differ.
+    /// Equal answers of a quorum, from one certified state after `since` or later. It is
+    /// unanswered if their latest certified states differ.
     case attested(since: SequenceNumber)
   }
 

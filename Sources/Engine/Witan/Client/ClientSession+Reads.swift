@@ -237,7 +237,8 @@ extension ClientSession {
     }
   }
 
-  /// One of the members that agree is correct, and has checked the state's certificate.
+  /// Fewer than a quorum aren't enough: a faulty member and one stolen, retired key could then
+  /// deceive a client that knows only an earlier epoch.
   private mutating func count(
     attested answer: Answer, of seat: Seat, readAt index: Int, _ tally: ClaimTally<AnswerClaim>,
     into effects: inout [Effect]
@@ -249,12 +250,16 @@ extension ClientSession {
     if case .refused(let refusal) = answer.body.outcome {
       reads[index].refusal = refusal
       claim = .refused
+    } else if case .attested(let since) = reads[index].query.mode, sequence < since {
+      claim = .nothing(seat)
     }
     let power = tally.record(claim, of: seat, members: members)
     reads[index].kind = .fast(.sameState, tally)
-    if case .result(let bytes) = answer.body.outcome, members.quorum.includesCorrect(power) {
+    if case .result = claim, case .result(let bytes) = answer.body.outcome,
+      members.quorum.isReached(by: power)
+    {
       finish(readAt: index, .answered(bytes, at: sequence), into: &effects)
-    } else if members.quorum.isReached(by: power) || tally.heard == members.quorum.total {
+    } else if members.quorum.isReached(by: power) || !tally.canAgree(members.quorum) {
       finish(readAt: index, .unanswered(reads[index].refusal), into: &effects)
     } else if !hadQuorum, members.quorum.isReached(by: tally.heard) {
       // The others may be silent: they get as long again.
@@ -317,8 +322,12 @@ extension ClientSession {
       slowMembers.insert(answer.signer)
     }
     let fault: LightClient.Fault
-    do {
+    do throws(LightClient.Fault) {
       let bytes = try light.verify(answer, to: query)
+      // The members may have changed since the read began, and the retired keys may be stolen.
+      if let state = answer.body.certification?.certificate.summary, state.epoch < light.epoch {
+        throw .tooOld(certified: state.sequence, asked: light.latest?.sequence ?? state.sequence)
+      }
       executed.raise(to: answer.statement.sequence)
       if let certification = answer.body.certification {
         effects.append(.proof(RowProof(of: query.content, certification, lineage: light.lineage)))

@@ -1,21 +1,10 @@
 extension ClientSession {
-  /// A member's reply to the current request.
-  enum Claim: Hashable, Sendable {
-    /// The request was executed at this sequence, with this outcome. The signed digests may differ:
-    /// they also cover the other replies that were sent with it.
-    case ran(SequenceNumber, Outcome)
-    /// The request expired without being executed.
-    case expired
-    /// The request is so old that the replica can't know whether it was executed.
-    case forgotten
-    case refused(Refusal)
-  }
-
   /// The current request.
   struct Outstanding: Sendable {
     let bundle: Bundle
-    let request: Request
-    var tally: ClaimTally<Claim>
+    var tally: ReplyTally
+
+    var request: Request { tally.request }
   }
 
   // MARK: Bundles
@@ -77,7 +66,7 @@ extension ClientSession {
       number: number, expiry: executed.credible(members).advanced(by: parameters.requestLifetime),
       operations: bundle.operations, signer: signer, chain: light.verifier.chain)
     phase = .requesting(
-      Outstanding(bundle: bundle, request: request, tally: ClaimTally(peers: members.count)))
+      Outstanding(bundle: bundle, tally: ReplyTally(for: request, among: members, in: light.epoch)))
     repetitions = 0
     sendRequest(into: &effects)
   }
@@ -96,9 +85,7 @@ extension ClientSession {
 
   /// Whether the reply is to the current request. Others are ignored without a signature check.
   package func awaits(_ reply: Reply) -> Bool {
-    guard let request = awaited else { return false }
-    return reply.body.client == request.client && reply.body.number == request.number
-      && reply.body.request == request.digest
+    awaited.map(reply.body.answers) ?? false
   }
 
   mutating func receive(_ reply: Reply, into effects: inout [Effect]) {
@@ -130,7 +117,7 @@ extension ClientSession {
       confirmedAt = now
       sign(bundle, into: &effects)
     case .requesting(let outstanding):
-      count(reply.value, of: seat, for: outstanding, into: &effects)
+      count(reply, for: outstanding, into: &effects)
     }
   }
 
@@ -160,30 +147,18 @@ extension ClientSession {
   }
 
   private mutating func count(
-    _ reply: Reply, of seat: Seat, for outstanding: Outstanding, into effects: inout [Effect]
+    _ reply: Verified<Reply>, for outstanding: Outstanding, into effects: inout [Effect]
   ) {
-    guard let claim = claim(of: reply, on: outstanding) else { return }
     var outstanding = outstanding
-    if case .ran? = outstanding.tally.claim(of: seat), case .refused(let refusal) = claim,
-      refusal != .stale
-    {
-      // Said before it ran, and late. But it does become stale if another session uses the key
-      // afterwards.
-      return
-    }
-    let power = outstanding.tally.record(claim, of: seat, members: members)
+    guard let (claim, power) = outstanding.tally.add(reply) else { return }
     phase = .requesting(outstanding)
-    confirmations[seat] = reply
     let isQuorum = members.quorum.isReached(by: power)
     let includesCorrect = members.quorum.includesCorrect(power)
     switch claim {
-    case .ran(let sequence, let outcome) where isQuorum:
-      let seats = (0..<members.count).map { Seat($0) }
-      let receipt = Receipt(
-        for: outstanding.request, outcome, at: sequence,
-        replies: seats.compactMap {
-          outstanding.tally.claim(of: $0) == claim ? confirmations[$0] : nil
-        }, lineage: light.lineage)
+    case .ran(let sequence, let outcome):
+      guard let receipt = outstanding.tally.receipt(for: claim, lineage: light.lineage) else {
+        return
+      }
       effects.append(.receipt(tag: outstanding.bundle.tag, receipt))
       ran(outstanding.bundle, outcome, at: sequence, into: &effects)
     case .expired where includesCorrect:
@@ -197,7 +172,7 @@ extension ClientSession {
       isNumberChecked = false
       finish(outstanding.bundle, .superseded, into: &effects)
     case .refused(.declined) where isQuorum:
-      finish(outstanding.bundle, credibleRefusal, into: &effects)
+      finish(outstanding.bundle, credibleRefusal(in: outstanding.tally.replies), into: &effects)
     case .refused(.forbidden) where isQuorum:
       finish(outstanding.bundle, .forbidden, into: &effects)
     case .refused(let refusal) where includesCorrect && refusal == .busy && !isCongested:
@@ -209,8 +184,7 @@ extension ClientSession {
 
   /// The end of a declined request. Its reason, and that it is final, count only if a correct
   /// member has said so.
-  private var credibleRefusal: Completion {
-    let replies = (0..<members.count).compactMap { confirmations[Seat($0)] }
+  private func credibleRefusal(in replies: [Reply]) -> Completion {
     func isCredible(_ matches: (ReplyBody) -> Bool) -> Bool {
       members.quorum.includesCorrect(
         members.power(of: replies.filter { matches($0.body) }.map(\.signer)))
@@ -221,20 +195,6 @@ extension ClientSession {
     // Solvers may find different counterexamples.
     return isCredible(\.isFinal)
       ? .refuted(reason: reason ?? "a claim is refuted") : .declined(reason: reason ?? "")
-  }
-
-  /// The content of a reply, or nil if it says nothing about the request.
-  private func claim(of reply: Reply, on outstanding: Outstanding) -> Claim? {
-    let sequence = reply.statement.sequence
-    switch reply.body.outcome {
-    case .result, .refused(.resultTooLong): return .ran(sequence, reply.body.outcome)
-    case .refused(.expired):
-      // A replica that is behind refuses requests that expire too far ahead of it. That isn't
-      // final.
-      return sequence >= outstanding.request.expiry ? .expired : nil
-    case .refused(.forgotten): return .forgotten
-    case .refused(let refusal): return .refused(refusal)
-    }
   }
 
   private mutating func ran(
@@ -271,7 +231,6 @@ extension ClientSession {
     // A number that was signed is never used again.
     if case .requesting = phase { number += 1 }
     phase = .idle
-    confirmations.removeAll(keepingCapacity: true)
     requestTimer = nil
     effects.append(.cancelTimer(.request))
     if isCongested {

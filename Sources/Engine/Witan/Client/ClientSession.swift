@@ -66,8 +66,6 @@ package struct ClientSession: Sendable {
   /// replica refuses it, and its reply contains the last sequence that it executed, and the last
   /// number of this key.
   var probe: Request?
-  /// Each member's latest reply that the current request was executed, for its receipt.
-  var confirmations: [Seat: Reply] = [:]
 
   /// The highest number of this key that has run at each member, by its reply to the present probe.
   var lastNumbers: [Seat: UInt64] = [:]
@@ -231,7 +229,6 @@ package struct ClientSession: Sendable {
     effects.append(.enteredEpoch(light.epoch, members))
     executed = ExecutedClaims(peers: members.count, floor: executed.floor)
     lastNumbers = [:]
-    confirmations = [:]
     if case .requesting(let outstanding) = phase,
       outstanding.request.footprint > parameters.requestByteLimit
     {
@@ -239,7 +236,7 @@ package struct ClientSession: Sendable {
       abandon(outstanding.bundle.tag, into: &effects)
     }
     if case .requesting(var outstanding) = phase {
-      outstanding.tally = ClaimTally(peers: members.count)
+      outstanding.tally = ReplyTally(for: outstanding.request, among: members, in: light.epoch)
       phase = .requesting(outstanding)
     }
     for index in reads.indices.reversed() where reads[index].isFast {

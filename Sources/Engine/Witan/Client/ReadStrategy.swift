@@ -22,7 +22,7 @@ struct ReadStrategy: Sendable {
     case pause
   }
 
-  /// The operation of a barrier: it reads a row that needn't exist.
+  /// The operation of a barrier: it reads a row, and its result doesn't matter.
   static let barrier = Row<Done>("none", .public).operation
 
   private let call: ClientCall

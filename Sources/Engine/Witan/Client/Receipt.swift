@@ -110,6 +110,8 @@ extension LightClient {
     }
     try follow(receipt.lineage)
     let term = try trustedTerm(of: epoch)
+    // The former members of a trusted checkpoint have an empty term, and vouch for nothing.
+    guard term.end?.sequence != term.before else { throw .forgotten(epoch) }
     // Members also reply to a repeated request that ran before their term, but to none after it.
     guard receipt.sequence <= term.end?.sequence ?? receipt.sequence else {
       throw .certificate(.outsideTerm(epoch, receipt.sequence))

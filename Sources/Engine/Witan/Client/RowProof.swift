@@ -90,9 +90,11 @@ public struct RowProof: Equatable, Sendable, CodableAsBytes {
     else {
       throw LightClient.Fault.unproved(.incomplete)
     }
-    return Proved(
-      content: try CallResult(decoding: answer).get(or: Never.self), block: summary.sequence,
-      time: summary.timestamp)
+    let rows: RowList = try CallResult(decoding: answer).get(or: Never.self)
+    guard try !rows.keys.isEmpty || state.listsTable(of: range) == true else {
+      throw Aborted.noTable(name: range.table)
+    }
+    return Proved(content: rows, block: summary.sequence, time: summary.timestamp)
   }
 
   public func encode(to writer: inout ByteWriter) {

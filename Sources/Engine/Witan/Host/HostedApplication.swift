@@ -108,7 +108,7 @@ package struct HostedApplication: Sendable {
       queue.append(request, from: sender, rulings: claims.known)
       return .admitted(request.digest)
     }
-    guard let rulings = claims.rulings(on: requirement.claims, for: .offer(request), of: sender)
+    guard let rulings = claims.rulings(on: requirement.judged, for: .offer(request), of: sender)
     else {
       return nil
     }
@@ -141,7 +141,7 @@ package struct HostedApplication: Sendable {
       parts.append((request, requirement))
     }
     let whole = ProofRequirement(joining: parts.map(\.requirement))
-    guard let rulings = claims.rulings(on: whole.claims, for: .validate(block)) else { return nil }
+    guard let rulings = claims.rulings(on: whole.judged, for: .validate(block)) else { return nil }
     var open: [Digest] = []
     var isJudged = true
     for (request, requirement) in parts {

@@ -6,8 +6,8 @@ public struct Query: Equatable, Sendable, Canonical {
     case fast
     /// By a proof from a single replica, for a stable checkpoint at this sequence or later.
     case certified(since: SequenceNumber)
-    /// By equal answers of members with more than f voting power, for such a checkpoint. Unlike a
-    /// proof, they show nothing but the answer.
+    /// By equal answers of a quorum, for such a checkpoint. Unlike a proof, they show nothing
+    /// but the answer.
     case attested(since: SequenceNumber)
   }
 

@@ -6,7 +6,8 @@ import Witan
 /// Anyone can verify it without a solver: the block has a wrong signature, conflicting claims, or a
 /// claim with a counterexample. Budgets, and what a solver or its reader has said, prove nothing,
 /// because correct members may differ in them. A correct replica examines a block before it votes,
-/// or relies on a quorum that did.
+/// or relies on a quorum that did. But its solver can be wrong, so a counterexample alone doesn't
+/// show that it has cheated.
 public struct FalseVote: Equatable, Sendable, CodableAsBytes {
   /// The replica's signed vote.
   public let vote: SignedStatement
@@ -103,6 +104,14 @@ public struct FalseVote: Equatable, Sendable, CodableAsBytes {
       claims[index].isRefuted(by: counterexample.values)
     else { throw .validBlock }
     return .claim(index, .ruled(Ruling(.refuted("it has a counterexample"))))
+  }
+
+  /// The claim that the counterexample is meant for.
+  public func disputedClaim(_ examiner: BlockExaminer) -> Claim? {
+    guard let counterexample, let claims = try? examiner.claims(of: block.requests) else {
+      return nil
+    }
+    return claims.first { $0.claim.digest == counterexample.claim }?.claim
   }
 
   /// Whether statements of this kind are votes for a block.

@@ -5,6 +5,8 @@ public struct MeasuredRuling: Hashable, Sendable {
   public let ruling: Ruling
   /// The elapsed time; zero if it wasn't measured.
   public let wallTime: Duration
+  /// A worker may have loaded another library than its node.
+  package private(set) var solver = SolverVersion.loaded
 
   public init(_ ruling: Ruling, wallTime: Duration = .zero) {
     self.ruling = ruling
@@ -16,10 +18,12 @@ extension MeasuredRuling: Canonical {
   public func encode(to writer: inout ByteWriter) {
     writer.write(ruling)
     writer.write(Micros(wallTime))
+    writer.write(solver)
   }
 
   public init(from reader: inout ByteReader) throws(Malformed) {
     ruling = try Ruling(from: &reader)
     wallTime = try Duration(Micros(from: &reader))
+    solver = try SolverVersion(from: &reader)
   }
 }

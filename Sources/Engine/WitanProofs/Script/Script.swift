@@ -73,6 +73,8 @@ public struct Script: Sendable {
   /// The heads of the sorts of all terms.
   var usedSorts: Set<String> = []
   var hasQuantifiers = false
+  /// Whether each product has at most one factor with a name, and no divisor has any.
+  var isLinear = true
 
   init() {}
 

@@ -58,6 +58,7 @@ extension ScriptReader {
   ) throws(ScriptRefusal) -> Resolved {
     guard head.indices.isEmpty else { return try indexed(head, terms) }
     if !head.isTester, let function = function(head.token) {
+      usedNames += 1
       return try apply(function, head, terms)
     }
     let name = name(head.token)
@@ -73,6 +74,11 @@ extension ScriptReader {
     let word = Vocabulary.aliases[word(head.token)] ?? word(head.token)
     if word == "bv2nat" { return try sumOfBits(head, terms) }
     let sort = try predefined(word, head, terms)
+    if word == "*" && terms.count(where: \.hasNames) > 1
+      || ["/", "div", "mod"].contains(word) && terms.dropFirst().contains(where: \.hasNames)
+    {
+      script.isLinear = false
+    }
     return (word == "const" ? "(as const \(sort.text))" : word, sort)
   }
 

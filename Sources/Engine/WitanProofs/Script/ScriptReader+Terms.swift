@@ -5,16 +5,18 @@ extension ScriptReader {
     /// Its first token, and its pieces in the output.
     let token: ScriptToken
     let place: ClosedRange<Int>
+    var hasNames = true
   }
 
   mutating func term() throws(ScriptRefusal) -> Parsed {
     guard let token = current else { throw expected(.term) }
-    let start = output.count
+    let (start, names) = (output.count, usedNames)
     let special = try token.kind == .open ? binder() : literal(token)
     let sort = if let special { special } else { try application() }
     try grow(by: 1)
     script.usedSorts.insert(sort.head)
-    return Parsed(sort: sort, token: token, place: start...output.count - 1)
+    return Parsed(
+      sort: sort, token: token, place: start...output.count - 1, hasNames: usedNames > names)
   }
 
   /// The remaining terms of a list, each after a space.

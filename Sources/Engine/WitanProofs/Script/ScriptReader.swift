@@ -22,6 +22,8 @@ struct ScriptReader {
   var script = Script()
   /// The pieces of the present command's terms.
   var output: [String] = []
+  /// The number of uses of declared, defined or bound names so far.
+  var usedNames = 0
   /// The bound variables by name, innermost last.
   var locals: [Script.Name: [Script.Function]] = [:]
   var localCount = 0

@@ -8,12 +8,19 @@ extension Term {
   ///
   /// It has up to 500 bytes and 64 operands: numbers, the `variables`, parentheses, and Swift's
   /// operators `* + - < <= == != >= > ! && ||`.
-  public init(condition: String, over variables: [String]) throws(InvalidCondition) {
+  ///
+  /// Solvers make most of their mistakes with products of variables and with huge numbers. So the
+  /// condition must be linear, and the magnitudes of its numbers must stay within 64 bits when it
+  /// is multiplied out. `allowsProducts` lifts both limits: use it only for authors that you trust.
+  public init(
+    condition: String, over variables: [String], allowsProducts: Bool = false
+  ) throws(InvalidCondition) {
     guard condition.utf8.count <= 500 else {
       throw InvalidCondition(description: "the condition exceeds 500 bytes")
     }
-    var reader = ConditionReader(rest: Array(condition.utf8)[...], variables: variables)
-    self = try reader.term()
+    var reader = ConditionReader(
+      rest: Array(condition.utf8)[...], variables: variables, allowsProducts: allowsProducts)
+    self = try reader.part().term
     guard reader.rest.isEmpty else { throw reader.expected("an operator") }
     try reader.require(.bool, of: self)
   }
@@ -53,8 +60,16 @@ extension Sort {
 }
 
 private struct ConditionReader {
+  struct Part {
+    var term: Term
+    var hasVariable = false
+    /// A bound for each coefficient and the constant, when the term is multiplied out.
+    var magnitude: UInt64 = 0
+  }
+
   var rest: ArraySlice<UInt8>
   let variables: [String]
+  let allowsProducts: Bool
   var depth = 0
   var operands = 0
 
@@ -66,32 +81,58 @@ private struct ConditionReader {
       (["+": "+", "-": "-"], .int, .int), (["*": "*"], .int, .int),
     ]
 
-  mutating func term(level: Int = 0) throws(Term.InvalidCondition) -> Term {
+  mutating func part(level: Int = 0) throws(Term.InvalidCondition) -> Part {
     guard level < Self.levels.count else { return try operand() }
     let (operators, operand, result) = Self.levels[level]
-    var left = try term(level: level + 1)
+    var left = try part(level: level + 1)
     while let name = operators.first(where: { take($0.key) })?.value {
-      let terms = [left, try term(level: level + 1)]
+      let right = try part(level: level + 1)
+      let terms = [left.term, right.term]
       for term in terms { try require(operand, of: term) }
-      left = Term(.apply(name, terms), result)
+      if result == .int, !allowsProducts {
+        left.magnitude = try magnitude(of: left, and: right, isProduct: name == "*")
+      }
+      left.hasVariable = left.hasVariable || right.hasVariable
+      left.term = Term(.apply(name, terms), result)
     }
     return left
   }
 
-  private mutating func operand() throws(Term.InvalidCondition) -> Term {
+  private func magnitude(
+    of left: Part, and right: Part, isProduct: Bool
+  ) throws(Term.InvalidCondition) -> UInt64 {
+    if isProduct, left.hasVariable, right.hasVariable {
+      throw expected("a constant factor", "before")
+    }
+    let (magnitude, overflows) =
+      isProduct
+      ? left.magnitude.multipliedReportingOverflow(by: right.magnitude)
+      : left.magnitude.addingReportingOverflow(right.magnitude)
+    guard !overflows else { throw expected("smaller numbers", "before") }
+    return magnitude
+  }
+
+  private mutating func operand() throws(Term.InvalidCondition) -> Part {
     depth += 1
     operands += 1
     defer { depth -= 1 }
     guard depth <= 16, operands <= 64 else { throw expected("less nesting or fewer operands") }
-    if take("!") { return !(try require(.bool, of: try operand())) }
-    if take("-") { return Term.number(0) - (try require(.int, of: try operand())) }
+    if take("!") { return Part(term: !(try require(.bool, of: try operand().term))) }
+    if take("-") {
+      var negated = try operand()
+      negated.term = Term.number(0) - (try require(.int, of: negated.term))
+      return negated
+    }
     if take("(") {
-      let inner = try term()
+      let inner = try part()
       guard take(")") else { throw expected("')'") }
       return inner
     }
     let word = String(decoding: rest.prefix { !" ()!&|<=>+-*".utf8.contains($0) }, as: UTF8.self)
-    let found = variables.first { $0 == word }.map(Term.int) ?? Int(word).map { Term.number($0) }
+    // A zero counts as 1, because a solver may multiply the other factors first.
+    let found =
+      variables.first { $0 == word }.map { Part(term: .int($0), hasVariable: true, magnitude: 1) }
+      ?? Int(word).map { Part(term: .number($0), magnitude: max(1, UInt64($0.magnitude))) }
     guard let found, take(word) else {
       throw expected("a number or one of \(variables.joined(separator: ", "))")
     }

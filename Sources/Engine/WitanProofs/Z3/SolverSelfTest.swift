@@ -1,4 +1,3 @@
-import CWitanZ3
 import Witan
 
 /// Refuses a Z3 library that is too old, doesn't work, or has known unsound results despite the
@@ -6,16 +5,12 @@ import Witan
 ///
 /// Members may use any library that passes, because nothing depends on equal counts of steps.
 package enum SolverSelfTest {
-  private static let oldestVersion: [UInt32] = [4, 8, 12]
-
-  /// The version of the library in this process, such as `4.8.12`.
-  package static var version: String { text(of: versionParts) }
-
   /// The reason why the library in this process must not judge claims, or nil.
   package static func findFault(asking judge: some Adjudicator = Judge()) -> String? {
-    guard !versionParts.lexicographicallyPrecedes(oldestVersion) else {
+    let version = SolverVersion.loaded
+    guard version >= .debian12 else {
       return
-        "Z3 \(version) has defects that Witan doesn't guard against; use \(text(of: oldestVersion)) or later"
+        "Z3 \(version) has defects that Witan doesn't guard against; use \(SolverVersion.debian12) or later"
     }
     func rulings(on scripts: [String]) -> [Ruling] {
       judge.rulings(
@@ -28,20 +23,7 @@ package enum SolverSelfTest {
     return "this build of Z3 \(version) proves a false claim; use another one"
   }
 
-  private static var versionParts: [UInt32] {
-    var major: UInt32 = 0
-    var minor: UInt32 = 0
-    var build: UInt32 = 0
-    var revision: UInt32 = 0
-    Z3_get_version(&major, &minor, &build, &revision)
-    return [major, minor, build]
-  }
-
-  private static func text(of version: [UInt32]) -> String {
-    version.map(String.init).joined(separator: ".")
-  }
-
-  /// One for each strategy.
+  /// Arithmetic, bit vectors and quantifiers.
   private static let theorems = [
     """
     (declare-const x Int)(declare-const y Int)

@@ -3,11 +3,14 @@ import CWitanZ3
 /// A decision procedure that is bounded by the resource counter alone.
 ///
 /// Z3's default strategy isn't used, because for several logics it switches between engines by
-/// wall-clock time. Its newer arithmetic isn't used either: its engine for polynomials ignores the
-/// resource counter, and in Z3 4.8.12 it loses polynomials and reports false contradictions.
+/// wall-clock time. Otherwise a version keeps its defaults, which its makers test, unless they are
+/// known to fail. A fault is assumed to last until the first tested version without it.
 public enum SolverStrategy: Hashable, Sendable {
   /// The general solver for combined theories.
   case general
+  /// The general solver with Z3's older arithmetic. For products of variables, the newer one
+  /// overruns the resource counter in all tested versions.
+  case polynomials
   /// The general solver without model-based quantifier instantiation. With arrays, Z3 4.8.12
   /// reports false contradictions if that finds no model.
   case patterns
@@ -15,11 +18,14 @@ public enum SolverStrategy: Hashable, Sendable {
   case bits
 
   init(for script: Script) {
-    if script.hasQuantifiers {
-      self = script.commands.contains { $0.text.contains("Array") } ? .patterns : .general
+    let hasArrays = { script.commands.contains { $0.text.contains("Array") } }
+    if script.hasQuantifiers, SolverVersion.loaded < .debian13, hasArrays() {
+      self = .patterns
+    } else if !script.isLinear {
+      self = .polynomials
     } else {
       let isPure =
-        script.usedSorts == ["Bool", "BitVec"]
+        !script.hasQuantifiers && script.usedSorts == ["Bool", "BitVec"]
         && script.declarations.allSatisfy(\.parameters.isEmpty)
       self = isPure ? .bits : .general
     }
@@ -34,7 +40,7 @@ public enum SolverStrategy: Hashable, Sendable {
   func makeSolver(in context: SolverContext) throws(SolverFault) -> Z3_solver {
     let solver: Z3_solver?
     switch self {
-    case .general, .patterns: solver = Z3_mk_simple_solver(context.raw)
+    case .general, .polynomials, .patterns: solver = Z3_mk_simple_solver(context.raw)
     case .bits: solver = try Self.pipeline(Self.bitSteps, in: context)
     }
     try context.check()
@@ -64,30 +70,31 @@ public enum SolverStrategy: Hashable, Sendable {
     return Z3_mk_solver_from_tactic(context.raw, whole)
   }
 
-  /// Options that are on by default, and with which some version of Z3 proves false claims.
+  /// Options that are on by default, and with which this version of Z3 may prove false claims.
   var pitfalls: [String] {
-    // Z3 4.8.12 treats a function as injective although that is asserted only for some arguments.
-    var general = ["refine_inj_axioms"]
-    // Z3 4.13.3 derives wrong equations from polynomials with coefficients of over 1,000 bits.
-    // Z3 4.8.12 doesn't, and proves more claims about products with this step.
-    if SolverSelfTest.version != "4.8.12" { general.append("arith.nl.grobner") }
-    return switch self {
-    case .general: general
-    case .patterns: general + ["mbqi"]
+    let version = SolverVersion.loaded
     // Z3 4.8.12 replaces a word everywhere by a value that it has in one case only.
-    case .bits: ["context_solve"]
-    }
+    guard self != .bits else { return version < .debian13 ? ["context_solve"] : [] }
+    var names = self == .patterns ? ["mbqi"] : []
+    // Z3 4.8.12 and 4.13.3 treat a function as injective although that is asserted only for some
+    // arguments.
+    if version < .newest { names.append("refine_inj_axioms") }
+    // In Z3 4.13.3, the older arithmetic derives wrong equations from polynomials with coefficients
+    // of over 1,000 bits. No default uses that code, so later versions aren't trusted with it.
+    if hasOlderArithmetic, version > .debian12 { names.append("arith.nl.grobner") }
+    return names
+  }
+
+  /// In Z3 4.8.12, the newer arithmetic loses polynomials and reports false contradictions.
+  private var hasOlderArithmetic: Bool {
+    self == .polynomials || self != .bits && SolverVersion.loaded < .debian13
   }
 
   /// All settings that could otherwise differ between runs or users.
   func parameters(budget: UInt32?) -> [(name: String, value: UInt32)] {
-    var parameters: [(name: String, value: UInt32)] = []
+    var parameters: [(name: String, value: UInt32)] = [("random_seed", 0)]
     if let budget { parameters.append(("rlimit", budget)) }
-    switch self {
-    // Solver 2 is the arithmetic that respects the resource counter.
-    case .general, .patterns: parameters += [("arith.solver", 2), ("random_seed", 0)]
-    case .bits: parameters += [("random_seed", 0)]
-    }
+    if hasOlderArithmetic { parameters.append(("arith.solver", 2)) }
     return parameters
   }
 }

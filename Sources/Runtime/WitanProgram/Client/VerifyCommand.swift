@@ -82,7 +82,6 @@ struct VerifyCommand: Sendable {
   ) throws -> [Fact] {
     let range = try proof.subject.range
     let proved = try proof.read(range, with: &client)
-    // The name isn't enough: a public table with that of a private one is always provably empty.
     let layout = application.tables.first {
       ([$0.prefix] + $0.indexes.map(\.prefix)).contains(range.prefix)
     }

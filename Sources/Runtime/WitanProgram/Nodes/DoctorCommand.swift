@@ -27,7 +27,7 @@ enum DoctorCommand {
     ]
   ) { given, output in
     let options = try given.completed()
-    var findings = [solver(), descriptors(), memory(), disk(options.data ?? ".")]
+    var findings = [solver(options.solver), descriptors(), memory(), disk(options.data ?? ".")]
     findings += try node(options)
     output.show(
       findings.map {
@@ -47,10 +47,14 @@ enum DoctorCommand {
 
   // MARK: The machine
 
-  private static func solver() -> Finding {
-    guard let fault = ProofPool(.workers(isTested: true), lanes: 1).findFault() else {
+  private static func solver(_ library: String?) -> Finding {
+    let pool = ProofPool(.workers(library: library, isTested: true), lanes: 1)
+    guard let fault = pool.findFault() else {
+      let version = pool.findVersion()
       return Finding(
-        subject: "claims", text: "Z3 \(SolverSelfTest.version) checks them in a process of its own")
+        subject: "claims",
+        text: version.warning ?? "Z3 \(version) checks them in a process of its own",
+        remedy: version.warning.map { _ in "give one of those with --solver" })
     }
     return Finding(
       subject: "claims", text: "Z3 doesn't work: \(fault)",

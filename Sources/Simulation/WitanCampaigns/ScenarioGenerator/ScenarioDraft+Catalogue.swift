@@ -37,6 +37,10 @@ extension ScenarioDraft {
       scenario.blocks = 4
     }
     attackClaims(&draw)
+    guard draw.chance(0.5) else { return }
+    // One wrong solver must not form a quorum with the faulty members.
+    let hasEqualMembers = scenario.replicas >= 4 && Set(scenario.weights).count <= 1
+    scenario.wrongSolvers = hasEqualMembers && draw.chance(0.5) ? .one : .all
   }
 
   /// Has some of the adversaries attack claims.

@@ -22,6 +22,7 @@ struct ClusterSimulator: Simulator {
   /// Only tests of the engine need these.
   let hiddenSettings = [
     "reserve", "exclusive", "start", "delivery", "save-time", "query-time", "undecided",
+    "wrong-solvers",
     "administrators", "approvers", "large-values", "sustain", "epoch", "budget", "digest-threshold",
     "run-threshold", "horizon", "sessions", "first-height", "first-view", "first-time",
   ]

@@ -7,3 +7,13 @@ public enum ClaimJudge: String, CaseIterable, Hashable, Sendable {
   /// Z3.
   case real
 }
+
+/// The members whose solvers prove the claims that they should refute.
+public enum WrongSolvers: String, CaseIterable, Hashable, Sendable {
+  case none
+  /// That of machine 1.
+  case one
+  case all
+
+  static let machine = 1
+}

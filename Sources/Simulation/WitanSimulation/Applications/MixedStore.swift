@@ -1,4 +1,5 @@
 import Witan
+import WitanStore
 
 /// The tables and constants of the `MixedStore`.
 enum Mixed {
@@ -10,6 +11,7 @@ enum Mixed {
   /// The number of requests that each client has paid for.
   static let fees = Table<PublicKey, UInt64>("fees", .public)
   static let lastBlock = Row<UInt64>("last block", .public)
+  static let unindexed: [any AnyTable] = [KeyValueStore.values, notes, fees, lastBlock]
   static let keptEvents: UInt64 = 16
 
   /// Whether the fee of a request is refused. Operators send no scripts, and always get through.
@@ -145,6 +147,6 @@ struct MixedStore<Former: ReplicatedApplication>: ProofPolicy, BlockPolicy, Admi
 }
 
 private let first = ApplicationSettings(
-  name: "mixed", tables: [Mixed.firstItems], keptEvents: Mixed.keptEvents)
+  name: "mixed", tables: [Mixed.firstItems] + Mixed.unindexed, keptEvents: Mixed.keptEvents)
 private let second = ApplicationSettings(
-  name: "mixed", revision: 2, tables: [Mixed.items], keptEvents: Mixed.keptEvents)
+  name: "mixed", revision: 2, tables: [Mixed.items] + Mixed.unindexed, keptEvents: Mixed.keptEvents)

@@ -87,7 +87,9 @@ package struct AccountabilityChecker: Checker {
     }
     guard !isKnown, falseVotes.count < Self.memory else { return }
     falseVotes.append(proof)
-    convict(culprit, "denounces", observation)
+    if context.isFaulty(culprit) || !context.mayVoteAgainstQuorum(culprit) {
+      convict(culprit, "denounces", observation)
+    }
   }
 
   /// Demands that correct members can give their disks to an audit without harm to any of them.

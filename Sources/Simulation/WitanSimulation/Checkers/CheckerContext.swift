@@ -19,6 +19,7 @@ public struct CheckerContext: Sendable {
   var hasClaims = false
   /// The solver of each machine, which may leave claims open.
   var solvers: [@Sendable (any Provable) -> Ruling] = []
+  private var wrongSolvers = WrongSolvers.none
   private var faultyNames: Set<ReplicaID> = []
 
   public init(
@@ -44,6 +45,7 @@ public struct CheckerContext: Sendable {
     keepsHistory = cluster.configuration.keepsHistory
     simulated = cluster.configuration.application
     hasClaims = cluster.configuration.judging != .none
+    wrongSolvers = cluster.configuration.wrongSolvers
     solvers = cluster.machines.map(\.solver)
   }
 
@@ -60,6 +62,11 @@ public struct CheckerContext: Sendable {
   public func isCorrect(_ node: Int) -> Bool { node < names.count && !faulty.contains(node) }
 
   public func isFaulty(_ name: ReplicaID) -> Bool { faultyNames.contains(name) }
+
+  /// Whether a replica may vote for a claim that a quorum refutes.
+  package func mayVoteAgainstQuorum(_ name: ReplicaID) -> Bool {
+    isFaulty(name) || wrongSolvers == .one && names.firstIndex(of: name) == WrongSolvers.machine
+  }
 
   /// The voting power of the faulty members.
   public func faultyPower(among members: Membership) -> VotingPower {

@@ -7,7 +7,7 @@ import Witan
 /// the client                           needs equal statements of
 /// -----------------------------------  ------------------------------------------------
 /// returns the result of a request      a quorum
-/// returns a read                       a quorum; f + 1 if attested; one with a proof
+/// returns a read                       a quorum, or one with a proof
 /// reports "declined" or "forbidden"    a quorum
 /// reports "superseded"                 f + 1, that the number has run
 /// signs a number again                 f + 1, that the first request has expired
@@ -185,7 +185,7 @@ package struct CompletionChecker: Checker {
       let isProved = client.last?.hasProof == true && query?.mode != .fast
       isSupported =
         isProved
-        || isSaid(to: client, byQuorum: query?.mode ?? .fast == .fast) {
+        || isSaid(to: client, byQuorum: true) {
           $0 == client.last?.word && $0.sequence == outcome.block
         }
     case (.failure(.superseded), _):

@@ -42,6 +42,7 @@ extension Cluster {
     /// The share of claims that each machine's solver leaves open. Machines differ in which these
     /// are.
     package var undecided = 0.0
+    package var wrongSolvers = WrongSolvers.none
     /// The number of keys that administer the network.
     package var administrators = 1
     /// The keys that approve changes of members and parameters.
@@ -93,14 +94,22 @@ extension Cluster {
     /// Set by the cluster, for its genesis.
     var firstFollowers: [Member] = []
 
-    var solver: @Sendable (any Provable) -> Ruling {
-      { [application, judging] in application.workload.ruling(on: $0, by: judging) }
+    /// The solver of a quorum.
+    var solver: @Sendable (any Provable) -> Ruling { makeSolver(isWrong: wrongSolvers == .all) }
+
+    private func makeSolver(isWrong: Bool) -> @Sendable (any Provable) -> Ruling {
+      { [application, judging] claim in
+        let ruling = application.workload.ruling(on: claim, by: judging)
+        return isWrong && ruling.isRefuted ? Ruling(.proved, resources: 1) : ruling
+      }
     }
 
     /// If solvers differ, they also count other steps.
     func solver(of machine: Int) -> @Sendable (any Provable) -> Ruling {
+      let isOdd = wrongSolvers == .one && machine == WrongSolvers.machine
+      let solver = isOdd ? makeSolver(isWrong: true) : solver
       guard undecided > 0 else { return solver }
-      return { [solver, undecided] claim in
+      return { [undecided] claim in
         let dice = SHA256.hash(claim.digest.bytes + UInt64(machine).encoded).bytes
         guard Double(dice[0]) >= undecided * 256 else {
           return Ruling(.undecided(.overBudget), resources: UInt64(claim.budget))

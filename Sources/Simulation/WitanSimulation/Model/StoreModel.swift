@@ -210,6 +210,11 @@ struct StoreModel: Sendable {
     }
     try pay(1)
     guard Self.allows(sender, toRead: key, key) else { throw Aborted.forbidden }
+    let name = String(decoding: key[1...length], as: UTF8.self)
+    guard ([Mixed.items] + Mixed.unindexed).contains(where: { key.starts(with: $0.layout.prefix) })
+    else {
+      throw Aborted.noTable(name: name)
+    }
     let row = data.rows[key] ?? []
     cost += (key.count + row.count) / Self.unitBytes
     guard row.count <= readable else { throw Aborted.tooLarge }

@@ -55,6 +55,7 @@ extension Scenario {
       "time an application needs to execute a block"),
     Setting("solver-time", \.solverTime, .distribution, "time the solver needs for a claim"),
     Setting("undecided", \.undecided, .probability, "share of claims that each solver leaves open"),
+    Setting("wrong-solvers", \.wrongSolvers, .oneOf(), "members whose solvers prove false claims"),
     Setting(
       "administrators", \.administrators, .integer(1...16), "keys that administer the network"),
     Setting(

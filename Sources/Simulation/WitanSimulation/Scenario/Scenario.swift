@@ -100,6 +100,8 @@ public struct Scenario: Hashable, Sendable {
   public var runThreshold = Parameters().runThreshold
   /// The share of claims that each machine's solver leaves open.
   public var undecided = 0.0
+  /// The members whose solvers prove false claims.
+  public var wrongSolvers = WrongSolvers.none
   /// The number of keys that administer the network.
   public var administrators = 1
   /// The keys that approve changes of members and parameters.
@@ -184,6 +186,7 @@ public struct Scenario: Hashable, Sendable {
     configuration.queryTime = queryTime
     configuration.solverTime = solverTime
     configuration.undecided = undecided
+    configuration.wrongSolvers = wrongSolvers
     configuration.administrators = administrators
     configuration.approvers = approvers
     configuration.start = start

@@ -38,21 +38,23 @@ extension Example {
     Ed25519.SecretKey(seed: Array(repeating: $0, count: 32))
   }
 
+  private static let claimDigest = (try? claim.claim.digest) ?? .zero
+
   /// The outcome of a claim according to three validators.
   static let verdicts = VerdictCertificate(
     (0..<3).map { seat in
       SignedOutcome(
-        ClaimOutcome(claim: network.chain, .proved, difficulty: 1_000_000),
+        ClaimOutcome(claim: claimDigest, .proved, difficulty: 1_000_000),
         by: ReplicaID(UInt32(seat)), with: network.signers[seat], chain: network.chain)
     })
 
   static var settled: SettledClaim? {
     get throws {
-      if case .claim(let claim)? = try ledger.record(.claim(network.chain)) { claim } else { nil }
+      if case .claim(let claim)? = try ledger.record(.claim(claimDigest)) { claim } else { nil }
     }
   }
 
-  /// A ledger after a block with a transfer, a withdrawal of stake, and two claims.
+  /// A ledger after a block with a transfer, a withdrawal of stake, and a claim.
   static var ledger: Ledger {
     get throws {
       var ledgerGenesis = LedgerGenesis()
@@ -63,12 +65,11 @@ extension Example {
       }
       var ledger = try Ledger(
         ledgerGenesis, network: Ledger.Network(genesis: network.genesis, scheme: network.scheme))
-      ledger.network?.recordsClaims = false
       ledger.leavesTransitions = true
       let operations: [LedgerOperation] = [
         .transfer(to: payee, amount: .tokens(1), nonce: 0), .unstake(0, amount: .tokens(10)),
-        .settle(verdicts), ledger.deposit(for: .prove(try claim), by: payer.publicKey),
-        .prove(try claim),
+        ledger.deposit(for: .prove(try claim), by: payer.publicKey), .prove(try claim),
+        .settle(verdicts),
       ]
       let request = Request(
         number: 1, expiry: 9, operations: operations.map(\.encoded), signer: payer,
@@ -95,7 +96,6 @@ extension Example {
           7, key: newcomer.publicKey,
           signature: registration.withUnsafeBytes { newcomer.sign($0) }),
         .settle(verdicts), .convict(evidence[1]), .attend(3),
-        .refute(verdicts.verdicts[0], claim: try claim.claim, counterexample: [40, 41]),
         .formRing(secrets.map(\.publicKey)), attribution, .prove(try claim),
         .denounce(falseVote), .deposit(commitment: network.chain, amount: 5),
       ]

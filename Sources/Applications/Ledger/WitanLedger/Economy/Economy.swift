@@ -41,8 +41,8 @@ public struct Economy: Equatable, Sendable, CanonicalAsCBOR {
   public var emission: [Emission] = zip(UInt64(0)..., [100, 50, 25, 0]).map {
     Emission(from: $0 * 31_536_000, perSecond: .tokens($1))
   }
-  /// The penalty for a false verdict or vote, in basis points of the stake.
-  public var falseVerdictPenalty: UInt64 = 500
+  /// The penalty for a vote for an invalid block, in basis points of the stake.
+  public var falseVotePenalty: UInt64 = 500
   /// The penalty for equivocation, in basis points of the stake.
   public var doubleSigningPenalty: UInt64 = 2_000
   /// The penalty for omitting a prepared certificate, in basis points of the stake.
@@ -92,7 +92,7 @@ public struct Economy: Equatable, Sendable, CanonicalAsCBOR {
   public var fault: StaticName? {
     if difficultyUnit == 0 { return "difficulty unit" }
     if minimumStake == 0 { return "minimum stake" }
-    let shares = [falseVerdictPenalty, doubleSigningPenalty, omissionPenalty, whistleblowerShare]
+    let shares = [falseVotePenalty, doubleSigningPenalty, omissionPenalty, whistleblowerShare]
     if shares.contains(where: { $0 > 10_000 }) { return "share in ten thousand" }
     if !(1...UInt8(Accuracy.longestWindow)).contains(accuracyWindow) { return "accuracy window" }
     if accuracyFloor > 1_000 { return "accuracy floor" }

@@ -34,9 +34,10 @@ extension Ledger.Rules: ProofPolicy {
     operation.claim.map { [$0.claim] } ?? []
   }
 
-  /// Claims must be signed, within their budgets, and proved.
+  /// Claims must be signed, within their budgets, and proved. A vote for a false claim can be
+  /// reported only if a quorum refutes that claim: a fault that many solvers share is no offence.
   public func requirement(for request: Request, under parameters: Parameters) -> ProofRequirement? {
-    let operations = request.commands.filter(LedgerOperation.carriesClaim).compactMap {
+    let operations = request.commands.filter(LedgerOperation.needsSolver).compactMap {
       try? LedgerOperation(decoding: $0)
     }
     guard !operations.isEmpty else { return nil }
@@ -47,7 +48,12 @@ extension Ledger.Rules: ProofPolicy {
     {
       return .refusal("\(fault)")
     }
-    return ProofRequirement(operations.flatMap(claims))
+    let disputed = operations.compactMap { $0.falseVote?.disputedClaim(examiner) }
+    guard disputed.allSatisfy({ $0.budget <= parameters.claimBudget }) else {
+      return .refusal("the disputed claim exceeds the network's budget", isFinal: false)
+    }
+    let claims = operations.flatMap(claims)
+    return claims.isEmpty && disputed.isEmpty ? nil : ProofRequirement(claims, refuting: disputed)
   }
 }
 

@@ -6,12 +6,12 @@ import Witan
 /// member's verdict or not at all, so leaving out a verdict gains nothing.
 extension Draft {
   /// Settles a claim once a quorum has given verdicts, or adds verdicts to a settled one. Verdicts
-  /// on a proved claim wait for their quorum, so that each validator can submit its own.
+  /// wait for their quorum, so that each validator can submit its own.
   mutating func settle(
     _ certificate: VerdictCertificate, _ events: inout [Ledger.Event], in context: Context
   ) throws(LedgerRefusal) {
     var verdicts = certificate.verdicts
-    guard let claim = verdicts.first?.outcome.claim else { throw .noQuorum }
+    guard let claim = verdicts.first?.outcome.claim else { throw .malformed }
     guard verdicts.allSatisfy({ $0.outcome.claim == claim }) else { throw .malformed }
     var members = try epochMembers()
     if case .claim(let settled)? = try record(.claim(claim)) {
@@ -29,14 +29,13 @@ extension Draft {
     verdicts += earlier.filter {
       !signers.contains($0.signer) && members.index(of: $0.signer) != nil
     }
-    let isRecorded = try record(.proof(claim)) != nil
-    guard let outcome = members.outcome(of: verdicts, isRecorded: isRecorded) else {
-      guard isRecorded else { throw .noQuorum }
+    guard case .proof(let proved)? = try record(.proof(claim)) else { throw .unproved }
+    guard let outcome = members.outcome(of: verdicts) else {
       guard Set(verdicts) != Set(earlier) else { throw .counted }
       return try set(.verdicts(claim), .verdicts(VerdictCertificate(verdicts)))
     }
     try set(.verdicts(claim), nil)
-    let limit = try closeDeposit(for: outcome, in: context)
+    let limit = try closeDeposit(of: proved, for: outcome, in: context)
     let settled = SettledClaim(
       outcome: outcome, height: context.height, time: context.timestamp, epoch: members.epoch,
       reward: try issue(forDifficulty: outcome.difficulty, upTo: limit, &events, in: context))
@@ -62,12 +61,8 @@ extension Draft {
   /// Padding can raise a difficulty beyond what the deposit covers. With a reward of at most twice
   /// the cost, a member with less than half of the stake still gets back less than it has burnt.
   private mutating func closeDeposit(
-    for outcome: ClaimOutcome, in context: Context
+    of proved: ProvedClaim, for outcome: ClaimOutcome, in context: Context
   ) throws(LedgerRefusal) -> Amount {
-    guard case .proof(let proved)? = try record(.proof(outcome.claim)) else {
-      guard context.network?.recordsClaims == false else { throw .unproved }
-      return .limit
-    }
     let fees = context.economy.fees
     let cost = fees.cost(ofDifficulty: outcome.difficulty, deposit: proved.deposit)
     try release(proved.deposit, to: proved.submitter, burning: cost)
@@ -143,18 +138,15 @@ extension EpochMembers {
   ///
   /// The difficulty is the median by voting power. Faulty members have less than half of any
   /// quorum, so they can't move it beyond the range of the correct ones.
-  fileprivate func outcome(of verdicts: [SignedOutcome], isRecorded: Bool) -> ClaimOutcome? {
-    for finding in [ClaimOutcome.Finding.proved, .refuted] {
-      let counted = verdicts.filter { isRecorded || $0.outcome.finding == finding }
-      let total = counted.reduce(VotingPower(0)) { $0 + (power(of: $1.signer) ?? 0) }
-      guard quorum.isReached(by: total) else { continue }
-      var below = VotingPower(0)
-      for verdict in counted.sorted(by: { $0.outcome.difficulty < $1.outcome.difficulty }) {
-        below += power(of: verdict.signer) ?? 0
-        guard below.rawValue >= total.rawValue - below.rawValue else { continue }
-        return ClaimOutcome(
-          claim: verdict.outcome.claim, finding, difficulty: verdict.outcome.difficulty)
-      }
+  fileprivate func outcome(of verdicts: [SignedOutcome]) -> ClaimOutcome? {
+    let total = verdicts.reduce(VotingPower(0)) { $0 + (power(of: $1.signer) ?? 0) }
+    guard quorum.isReached(by: total) else { return nil }
+    var below = VotingPower(0)
+    for verdict in verdicts.sorted(by: { $0.outcome.difficulty < $1.outcome.difficulty }) {
+      below += power(of: verdict.signer) ?? 0
+      guard below.rawValue >= total.rawValue - below.rawValue else { continue }
+      return ClaimOutcome(
+        claim: verdict.outcome.claim, .proved, difficulty: verdict.outcome.difficulty)
     }
     return nil
   }

@@ -1,4 +1,5 @@
 import Witan
+import WitanProofs
 
 /// Fees and deposits.
 extension Draft {
@@ -83,8 +84,8 @@ extension Ledger {
       commitment: operation.commitment(by: client), amount: operation.requiredDeposit(economy.fees))
   }
 
-  /// Whether the client has an account or is a validator, and has a deposit for each operation that
-  /// needs the solver.
+  /// Whether the client has an account or is a validator, and has a deposit for each claim. The
+  /// claim in a report needs none, because a validator must have voted for it.
   public func isPaid(_ request: Request) -> Bool {
     let client = request.client
     if economy.fees.account > 0,
@@ -96,10 +97,17 @@ extension Ledger {
       return true
     }
     return operations.allSatisfy { operation in
+      if let vote = operation.falseVote { return isOfValidator(vote) }
       let required = operation.requiredDeposit(economy.fees)
       guard required > 0 else { return true }
       let key = StateKey.deposit(client, commitment: operation.commitment(by: client))
       return (try? record(key).deposit?.amount) ?? 0 >= required
     }
+  }
+
+  private func isOfValidator(_ vote: FalseVote) -> Bool {
+    guard let network, let key = try? validator(vote.culprit)?.key else { return false }
+    return (try? vote.verifyVote(key: key, chain: network.genesis.digest, scheme: network.scheme))
+      != nil
   }
 }

@@ -41,13 +41,23 @@ extension Draft {
       try vote.verifyVote(key: key, chain: network.genesis.digest, scheme: network.scheme)
       _ = try vote.verifyBlock(network.examiner)
     } catch { throw .noOffence }
-    try report(Offence(vote), by: .denounce(vote), &events, in: context)
+    let economy = context.economy
+    if let claim = vote.disputedClaim(network.examiner) {
+      // The quorum that refutes the claim now may have proved it with earlier solvers.
+      let deadline = vote.block.header.timestamp + economy.term + economy.reportDelay
+      guard try record(.theorem(claim.theorem)) == nil, context.timestamp <= deadline else {
+        throw .noOffence
+      }
+    }
+    try report(Offence(vote, under: economy), by: .denounce(vote), &events, in: context)
   }
 }
 
 extension LedgerOperation {
   /// The claim of a `prove` operation.
   var claim: SignedClaim? { if case .prove(let claim) = self { claim } else { nil } }
+
+  var falseVote: FalseVote? { if case .denounce(let vote) = self { vote } else { nil } }
 
   /// The claim in an encoded operation; nil for other kinds of operation.
   static func claim(in bytes: [UInt8]) throws(Malformed) -> SignedClaim? {

@@ -5,8 +5,6 @@ import WitanProofs
 /// it is punished once.
 public struct Offence: Hashable, Sendable {
   public enum Kind: UInt8, Codable, Sendable, CaseIterable {
-    /// Called a claim proved that has a counterexample.
-    case falseVerdict = 1
     /// Equivocated, or voted in an epoch after its term.
     case doubleSigning = 2
     /// Omitted a prepared certificate from a view change.
@@ -59,13 +57,11 @@ public struct Offence: Hashable, Sendable {
     }
   }
 
-  public init(_ verdict: SignedOutcome) {
-    self.init(.falseVerdict, by: verdict.signer) { $0.write(verdict.outcome.claim) }
-  }
-
-  /// All votes for the same invalid block are one offence.
-  public init(_ vote: FalseVote) {
-    self.init(.falseVote, by: vote.culprit) { $0.write(vote.block.header.digest) }
+  /// All votes for invalid blocks of the same term are one offence, because a wrong solver can be
+  /// made to repeat its mistake.
+  public init(_ vote: FalseVote, under economy: Economy) {
+    let term = vote.block.header.timestamp.rawValue / max(1, Micros(economy.term).rawValue)
+    self.init(.falseVote, by: vote.culprit) { $0.write(term) }
   }
 }
 
@@ -73,7 +69,7 @@ extension Economy {
   /// The penalty for an offence, in basis points of the stake.
   public func penalty(for kind: Offence.Kind) -> UInt64 {
     switch kind {
-    case .falseVerdict, .falseVote: falseVerdictPenalty
+    case .falseVote: falseVotePenalty
     case .doubleSigning: doubleSigningPenalty
     case .omission: omissionPenalty
     }
@@ -95,22 +91,6 @@ extension Draft {
       try evidence.verify(key: key, chain: network.genesis.digest, scheme: network.scheme)
     } catch { throw .noOffence }
     try report(Offence(evidence), by: .convict(evidence), &events, in: context)
-  }
-
-  /// Slashes for calling a false claim proved. No other verdict is an offence: solvers differ in
-  /// their steps, and so in what they can prove.
-  mutating func refute(
-    _ verdict: SignedOutcome, on claim: Claim, by counterexample: [UInt8],
-    _ events: inout [Ledger.Event], in context: Context
-  ) throws(LedgerRefusal) {
-    let network = try context.requireNetwork()
-    let validator = try validator(verdict.signer)
-    guard verdict.isSigned(by: validator.key, in: network) else { throw .badSignature }
-    guard verdict.outcome.isProved, verdict.outcome.claim == claim.digest,
-      claim.isRefuted(by: counterexample)
-    else { throw .noOffence }
-    let operation = LedgerOperation.refute(verdict, claim: claim, counterexample: counterexample)
-    try report(Offence(verdict), by: operation, &events, in: context)
   }
 
   /// Punishes an offence once, and pays its bounty once.

@@ -204,8 +204,6 @@ extension LedgerOperation {
     case .settle(let certificate): try draft.settle(certificate, &events, in: context)
     case .convict(let evidence): try draft.convict(evidence, &events, in: context)
     case .attend(let number): try draft.attend(number, &events, in: context)
-    case .refute(let verdict, let claim, let counterexample):
-      try draft.refute(verdict, on: claim, by: counterexample, &events, in: context)
     case .formRing(let keys): try draft.formRing(keys, in: context)
     case .prove(let claim): try draft.prove(claim, in: context)
     case .denounce(let vote): try draft.denounce(vote, &events, in: context)

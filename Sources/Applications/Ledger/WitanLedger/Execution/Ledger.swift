@@ -20,9 +20,6 @@ public struct Ledger: Sendable {
     public let scheme: SignatureScheme
     /// Checks claims, apart from what the solver decides.
     public let examiner: BlockExaminer
-    /// Whether only claims that a block has proved can be settled. Studies of rewards turn this
-    /// off, and make their claims up.
-    public var recordsClaims = true
 
     public init(
       genesis: Genesis, scheme: SignatureScheme = .ed25519,

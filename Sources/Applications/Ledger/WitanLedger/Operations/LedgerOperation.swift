@@ -19,8 +19,6 @@ public enum LedgerOperation: Equatable, Sendable, CanonicalAsCBOR {
   case settle(VerdictCertificate)
   /// Submits evidence of a protocol violation.
   case convict(Evidence)
-  /// Submits a counterexample to a claim that a validator has called proved.
-  indirect case refute(SignedOutcome, claim: Claim, counterexample: [UInt8])
   /// Registers a ring of keys for anonymous attributions.
   case formRing([PublicKey])
   /// Attributes the client's theorem to an anonymous member of a ring.
@@ -39,6 +37,10 @@ public enum LedgerOperation: Equatable, Sendable, CanonicalAsCBOR {
   }
 
   public static func carriesClaim(_ bytes: [UInt8]) -> Bool { matches(bytes, "prove") }
+
+  static func needsSolver(_ bytes: [UInt8]) -> Bool {
+    carriesClaim(bytes) || matches(bytes, "denounce")
+  }
 
   /// The bytes that a validator's key signs to register.
   public static func registration(
@@ -66,7 +68,7 @@ public enum LedgerOperation: Equatable, Sendable, CanonicalAsCBOR {
 
   /// Whether the operation has a ring signature or a counterexample.
   static func needsVerification(_ bytes: [UInt8]) -> Bool {
-    matches(bytes, "attribute") || matches(bytes, "refute") || matches(bytes, "denounce")
+    matches(bytes, "attribute") || matches(bytes, "denounce")
   }
 
   /// The account nonce that the operation uses, if any.

@@ -16,7 +16,6 @@ public enum LedgerRefusal: UInt8, Error, Codable, CaseIterable, CustomStringConv
   case badSignature = 12
   case notMember = 13
   case counted = 14
-  case noQuorum = 15
   case settled = 16
   case noOffence = 18
   case punished = 19
@@ -53,7 +52,6 @@ public enum LedgerRefusal: UInt8, Error, Codable, CaseIterable, CustomStringConv
     case .badSignature: "a signature is invalid"
     case .notMember: "the signer isn't a member, or has less than the minimum stake"
     case .counted: "a validator's verdict is included twice"
-    case .noQuorum: "no outcome has a quorum"
     case .settled: "the claim is already settled"
     case .noOffence: "the evidence proves no offence"
     case .punished: "the offence was already punished"

@@ -1,8 +1,7 @@
 import Witan
 import WitanProofs
 
-/// The result of checking a claim. Correct validators may differ in it, but none refutes what
-/// another has proved.
+/// The result of checking a claim. Correct validators may differ in it, as their solvers do.
 public struct ClaimOutcome: Hashable, Sendable, CodableAsBytes {
   public enum Finding: UInt8, Sendable { case refuted, proved, undecided }
 

@@ -39,7 +39,7 @@ struct Coalition {
     bank = try Bank(
       validators: 5, stakes: [31_000, 30_000, 29_000, 9_000, 10_000].map { .tokens($0) },
       economy: economy, balance: .tokens(20_000), unstakeDelay: .seconds(1), fees: Self.fees
-    ).judging()
+    )
     bank.ledger.leavesTransitions = false
     try bank.ask(Self.puppet, bank.transfer(Self.puppet, Self.owner, .tokens(19_000)))
     try nextEpoch()

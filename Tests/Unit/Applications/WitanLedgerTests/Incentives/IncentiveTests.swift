@@ -61,6 +61,7 @@ struct IncentiveTests {
     var bank = try Bank(
       validators: 3 + names, stakes: Array(repeating: .tokens(1_000_000), count: 3) + own)
     bank.ledger.leavesTransitions = false
+    bank = try bank.proving(1...1)
     try bank.ask(0, bank.settle(bank.outcome(1, difficulty: 10_000_000), by: Array(0..<3 + names)))
     let earned = try (3..<3 + names).reduce(Amount(0)) { try $0.plus(bank.earned($1)) }
     #expect(earned == .tokens(25))
@@ -74,7 +75,7 @@ struct IncentiveTests {
   }
 
   @Test func `T6 unused emission lapses`() throws {
-    var bank = try Bank()
+    var bank = try Bank().proving(0...2)
     bank.time = Timestamp(since1970: .seconds(1_000))
     for number in 0..<3 {
       try bank.ask(0, bank.settle(bank.outcome(number, difficulty: 11_000_000), by: [0, 1, 2]))
@@ -88,8 +89,9 @@ struct IncentiveTests {
     economy.emission = [.init(from: 1, perSecond: .tokens(99))]
     var history = LedgerHistory(
       chain: bank.chain, height: 0, root: bank.genesisRoot, economy: economy)
+    try history.append(bank.transitions[0])
     #expect(throws: TransitionFault.overIssued(.tokens(100), allowed: .tokens(99))) {
-      try history.append(bank.transitions[0])
+      try history.append(bank.transitions[1])
     }
   }
 
@@ -100,20 +102,21 @@ struct IncentiveTests {
 
   @Test func `T7 a missing verdict is paid within the period and the next epoch`() throws {
     for (seconds, epochs, isPaid) in [(900, 1, true), (901, 0, false), (9, 2, false)] {
-      var bank = try Bank()
+      var bank = try Bank().proving(1...1)
+      let settledAt = bank.time
       try bank.ask(0, bank.settle(bank.outcome(1), by: [0, 1, 2]))
       for _ in 0..<epochs {
         bank.epoch = bank.epoch.next
         try bank.block([])
       }
-      bank.time = Timestamp(since1970: .seconds(UInt64(seconds)))
+      bank.time = settledAt + .seconds(seconds)
       try bank.ask(0, bank.settle(bank.outcome(1), by: [3]))
       #expect(try bank.earned(3) == (isPaid ? 2_500_000 : 0))
     }
   }
 
   @Test func `T10 a claim needs its client's deposit, and gets the rest back`() throws {
-    var bank = try Bank(fees: Fees()).judging()
+    var bank = try Bank(fees: Fees())
     let claim = try Claim("claim", script: Array("(assert false)".utf8))
     let proof = bank.proof(of: claim, by: 0)
     let outcome = ClaimOutcome(claim: claim.digest, .proved, difficulty: 400_000)

@@ -8,7 +8,7 @@ struct LedgerAgentTests {
   /// Validator 3 equivocates, denies a true claim, and votes for a false claim. Requests are lost or overtaken.
   @Test func `validators settle a claim and report each offence once, and then fall silent`() {
     property(cases: 20) { draw in
-      var bank = try Bank(fees: Fees()).judging()
+      var bank = try Bank(fees: Fees())
       let claims = try ["(assert false)", "(assert true)"].map {
         try Claim("claim", script: Array($0.utf8))
       }

@@ -6,8 +6,6 @@ import WitanProofs
 import WitanPropertyKit
 
 struct ProvedClaimTests {
-  private func bank() throws -> Bank { try Bank().judging() }
-
   private func claim(
     _ bank: Bank, _ title: String, _ script: String = "(assert false)", budget: UInt32 = 1_000,
     spends: [Spend] = []
@@ -17,11 +15,14 @@ struct ProvedClaimTests {
       author: Bank.signer(0), chain: bank.chain)
   }
 
-  private func block(_ requests: [Request], at height: SequenceNumber = 1, in epoch: Epoch = 0)
+  private func block(
+    _ requests: [Request], at height: SequenceNumber = 1, in epoch: Epoch = 0, time: Timestamp = 1
+  )
     -> Block
   {
     Block(
-      height: height, previous: .zero, proposer: 0, timestamp: 1, epoch: epoch, requests: requests)
+      height: height, previous: .zero, proposer: 0, timestamp: time, epoch: epoch,
+      requests: requests)
   }
 
   /// Denounces a validator's vote for a block with these claims, signed by `signer`.
@@ -30,7 +31,8 @@ struct ProvedClaimTests {
     in epoch: Epoch = 0, signer: Int? = nil
   ) -> LedgerOperation {
     var bank = bank
-    let block = block([bank.request(3, claims.map { .prove($0) })], at: 4, in: epoch)
+    let block = block(
+      [bank.request(3, claims.map { .prove($0) })], at: 4, in: epoch, time: bank.time)
     let vote = Statement(kind, epoch: epoch, view: 0, sequence: 4, digest: block.digest).signed(
       by: ReplicaID(id), with: Bank.validatorSigner(signer ?? Int(id)), chain: bank.chain)
     return .denounce(
@@ -41,7 +43,7 @@ struct ProvedClaimTests {
 
   @Test("A claim is recorded once and marks its spends")
   func proves() throws {
-    var bank = try bank()
+    var bank = try Bank()
     let coin = Spend(owner: Bank.key(0), thing: SHA256.hash([1]))
     let first = try claim(bank, "a", spends: [coin])
     #expect(try bank.ask(1, .prove(first)) == .done)
@@ -57,7 +59,7 @@ struct ProvedClaimTests {
 
   @Test("A request is admitted only if its claims are proved")
   func admits() throws {
-    var bank = try bank()
+    var bank = try Bank()
     let good = try LedgerOperation.prove(claim(bank, "a"))
     #expect(bank.ledger.accepts(bank.request(1, [good])))
     let refuted = try LedgerOperation.prove(claim(bank, "a", "(assert true)"))
@@ -72,7 +74,7 @@ struct ProvedClaimTests {
 
   @Test("Claims with the same spend can't be in one block")
   func misfits() throws {
-    var bank = try bank()
+    var bank = try Bank()
     let coin = Spend(owner: Bank.key(0), thing: SHA256.hash([1]))
     let requests = try ["a", "b"].map { title in
       let operation = try LedgerOperation.prove(claim(bank, title, spends: [coin]))
@@ -91,7 +93,7 @@ struct ProvedClaimTests {
 
   @Test("Requests with the same claim are never proposed together")
   func twins() throws {
-    var bank = try bank()
+    var bank = try Bank()
     let proof = try LedgerOperation.prove(claim(bank, "a"))
     var host = HostedApplication(bank.ledger.deployment)
     for client in 1...2 {
@@ -107,7 +109,7 @@ struct ProvedClaimTests {
 
   @Test("A vote for an invalid block costs a twentieth of the stake, once")
   func denounces() throws {
-    var bank = try bank()
+    var bank = try Bank()
     let (holds, fails) = (try claim(bank, "c"), try claim(bank, "c", "(assert true)"))
     let guilty = denunciation(bank, of: 2, for: [fails])
     #expect(try LedgerOperation(decoding: guilty.encoded) == guilty)
@@ -133,14 +135,17 @@ struct ProvedClaimTests {
     #expect(try bank.total() == 0)
   }
 
-  @Test("A vote for an invalid block is punished in any epoch")
+  @Test("A vote for an invalid block is punished in any epoch, but once in a term")
   func denouncesLater() throws {
-    var bank = try bank()
+    var bank = try Bank()
     let lie = try claim(bank, "c", "(assert true)")
     for epoch in [Epoch(1), 17, 1_000] {
       let guilty = denunciation(bank, of: 2, for: [lie], in: epoch)
       #expect(bank.ledger.accepts(bank.request(1, [guilty])))
       #expect(try bank.ask(1, guilty) == .done)
+      let again = denunciation(bank, of: 2, for: [try claim(bank, "d", "(assert (< 0 1))")])
+      #expect(try bank.ask(1, again) == .refused(.punished, operation: 0))
+      bank.time = bank.time + bank.ledger.economy.term
     }
     #expect(try bank.stake(2) == Amount(8_573_750_000))
     // A lagging replica may not know the newest validators, but must admit the same requests.
@@ -149,8 +154,32 @@ struct ProvedClaimTests {
     #expect(try bank.ask(1, unknown) == .refused(.unknownValidator, operation: 0))
   }
 
+  @Test func `T11 a vote for a claim that a quorum's solvers prove is no offence`() throws {
+    var bank = try Bank()
+    let lie = try claim(bank, "c", "(assert true)")
+    let report = denunciation(bank, of: 2, for: [lie])
+    let request = bank.request(1, [report])
+    #expect(bank.ledger.accepts(request))
+    #expect(bank.ledger.deployment.objection(to: [request]) { _ in Ruling(.proved) } != nil)
+    // The members have mended their solvers since they voted.
+    var later = bank
+    later.time = later.time + .hours(2)
+    #expect(try later.ask(1, report) == .refused(.noOffence, operation: 0))
+    try bank.ask(0, .prove(claim(bank, "another title", "(assert true)")))
+    #expect(try bank.ask(1, report) == .refused(.noOffence, operation: 0))
+  }
+
+  @Test func `T10 only a validator's vote brings the claim of a report to the solver`() throws {
+    var bank = try Bank(fees: Fees())
+    for signer in [2, 3] {
+      let report = denunciation(bank, of: 2, for: [try claim(bank, "c")], signer: signer)
+      let request = bank.request(1, [report])
+      #expect(bank.ledger.isPaid(request) == (signer == 2))
+    }
+  }
+
   @Test func `T10 a denunciation pays for its verification, even if it is refused`() throws {
-    var bank = try Bank(fees: Fees()).judging()
+    var bank = try Bank(fees: Fees())
     let report = denunciation(bank, of: 2, for: [try claim(bank, "c")])
     #expect(try bank.ask(1, report) == .refused(.noOffence, operation: 0))
     #expect(try bank.balance(1) == .tokens(999))
@@ -176,7 +205,7 @@ struct ProvedClaimTests {
   @Test func `F104 faulty members can't move a difficulty beyond the range of the correct ones`() {
     property(cases: 30) { draw in
       let tokens = (0..<7).map { _ in draw.integer(in: UInt64(1_000)...4_000) }
-      var bank = try Bank(validators: 7, stakes: tokens.map(Amount.tokens)).judging()
+      var bank = try Bank(validators: 7, stakes: tokens.map(Amount.tokens))
       let faulty = (1...7).count { 3 * tokens.prefix($0).reduce(0, +) < tokens.reduce(0, +) }
       let lie = draw.chance(0.5) ? 0 : ClaimOutcome.difficultyLimit
       let verdicts = (0..<7).map { ($0, $0 < faulty ? lie : draw.integer(in: UInt64(900)...1_100)) }
@@ -190,7 +219,7 @@ struct ProvedClaimTests {
   func `T6 a claim earns at most twice what it burns, however it is padded`(_ difficulty: UInt64)
     throws
   {
-    var bank = try Bank(fees: Fees()).judging()
+    var bank = try Bank(fees: Fees())
     let settled = try #require(try settle((0..<4).map { ($0, difficulty) }, in: &bank))
     #expect(try settled.reward > 0 && settled.reward <= bank.ledger.supply().burnt.times(2))
   }

@@ -33,7 +33,7 @@ struct RewardTests {
 
   @Test("1.3, 4.1, 4.5: correct verdicts share the reward within the block, by stake")
   func paid() throws {
-    var bank = try Bank(stakes: (1...4).map { .tokens($0 * 1_000) })
+    var bank = try Bank(stakes: (1...4).map { .tokens($0 * 1_000) }).proving(1...1)
     #expect(try bank.ask(0, bank.settle(bank.outcome(1), by: [2, 0, 3, 1])) == .done)
     let earned = try (0..<4).map { try bank.earned($0) }
     #expect(earned.reduce(UInt64(0)) { $0 + $1.units } == Amount.tokens(10).units)
@@ -44,7 +44,7 @@ struct RewardTests {
 
   @Test("1.5, 8.4: a wrong verdict earns nothing, is recorded, and lowers later rewards")
   func correctness() throws {
-    var bank = try Bank()
+    var bank = try Bank().proving(1...2)
     #expect(try bank.ask(0, bank.settle(bank.outcome(1), by: [0, 1, 2, 3], wrong: [0])) == .done)
     #expect(try bank.earned(0) == 0)
     #expect(
@@ -65,14 +65,14 @@ struct RewardTests {
     #expect(earned.reduce(0, +) + supply.held.units == supply.rewarded.units)
   }
 
-  @Test("2.3: without a quorum for one outcome nothing is settled or paid")
+  @Test("2.3: without a proof and a quorum of verdicts nothing is settled or paid")
   func noQuorum() throws {
-    var bank = try Bank()
+    var bank = try Bank().proving(1...1)
+    #expect(try bank.ask(0, bank.settle(bank.outcome(1), by: [0, 1])) == .done)
+    #expect(try bank.ledger.supply().rewarded == 0)
     let root = bank.ledger.root
-    for (voters, wrong) in [([0, 1], []), ([0, 1, 2, 3], [0, 1])] as [([Int], Set<Int>)] {
-      let receipt = try bank.ask(0, bank.settle(bank.outcome(1), by: voters, wrong: wrong))
-      #expect(receipt == .refused(.noQuorum, operation: 0))
-    }
+    let unproved = try bank.ask(0, bank.settle(bank.outcome(2), by: [0, 1, 2, 3]))
+    #expect(unproved == .refused(.unproved, operation: 0))
     let twice = try bank.ask(0, bank.settle(bank.outcome(1), by: [0, 1, 1, 1]))
     #expect(twice == .refused(.counted, operation: 0))
     #expect(bank.ledger.root == root)
@@ -80,7 +80,7 @@ struct RewardTests {
 
   @Test("A claim is settled and rewarded once")
   func once() throws {
-    var bank = try Bank()
+    var bank = try Bank().proving(1...1)
     let settle = bank.settle(bank.outcome(1), by: [0, 1, 2])
     #expect(
       try bank.block([(0, [settle]), (1, [settle])]) == [.done, .refused(.settled, operation: 0)])
@@ -96,7 +96,7 @@ struct RewardTests {
         .init(from: 1, perSecond: Amount(try draw(.integers(in: 0...20_000_000)))),
         .init(from: 4, perSecond: Amount(try draw(.integers(in: 0...3_000_000)))),
       ]
-      var bank = try Bank(economy: economy)
+      var bank = try Bank(economy: economy).proving(0...29)
       var last = (difficulty: UInt64(0), reward: Amount(0))
       for number in 0..<6 {
         let difficulty = try draw(.integers(in: UInt64(0)...3_000_000))

@@ -25,25 +25,6 @@ struct SlashingTests {
     #expect(try bank.total() == 0)
   }
 
-  @Test("4.2: a false verdict costs a twentieth of the stake, but only with a counterexample")
-  func falseVerdict() throws {
-    var bank = try Bank()
-    let claim = try Claim("false", script: Array("(declare-const x Int)(assert (> x 7))".utf8))
-    let lie = bank.verdict(3, ClaimOutcome(claim: claim.digest, .proved))
-    func report(_ verdict: SignedOutcome, x: String) throws -> LedgerReceipt {
-      try bank.ask(
-        0, .refute(verdict, claim: claim, counterexample: Array("(define-fun x () Int \(x))".utf8)))
-    }
-    for x in ["7", "(div 9 0)", "x", "8)(assert false"] {
-      #expect(try report(lie, x: x) == .refused(.noOffence, operation: 0))
-    }
-    let ofAnotherClaim = bank.verdict(3, bank.outcome(1))
-    #expect(try report(ofAnotherClaim, x: "8") == .refused(.noOffence, operation: 0))
-    #expect(try report(lie, x: "8") == .done)
-    #expect(try report(lie, x: "9") == .refused(.punished, operation: 0))
-    #expect(try bank.stake(3) == .tokens(9_500) && bank.total() == 0)
-  }
-
   @Test("Invalid evidence has no effect")
   func noOffence() throws {
     var bank = try Bank()
@@ -81,7 +62,7 @@ struct SlashingTests {
     var economy = Economy()
     economy.reportDelay = .microseconds(1)
     economy.forfeit = .redistributed
-    var bank = try Bank(economy: economy)
+    var bank = try Bank(economy: economy).proving(1...1)
     try bank.announce(0, bank.doubleSigning(1))
     #expect(try bank.ask(0, bank.doubleSigning(1)) == .done)
     #expect(try bank.balance(0) == .tokens(1_160))
@@ -114,7 +95,7 @@ struct SlashingTests {
 
   @Test("4.6: an offline validator keeps its stake and its seat")
   func silent() throws {
-    var bank = try Bank()
+    var bank = try Bank().proving(0...29)
     for number in 0..<30 { try bank.ask(0, bank.settle(bank.outcome(number), by: [0, 1, 2])) }
     #expect(try bank.stake(3) == .tokens(10_000))
     #expect(try bank.earned(3) == 0)

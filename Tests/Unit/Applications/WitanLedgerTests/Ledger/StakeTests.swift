@@ -15,7 +15,7 @@ struct StakeTests {
 
   @Test("Validators with the minimum stake become members in the first block of the next epoch")
   func joins() throws {
-    var bank = try Bank(balance: .tokens(5_000))
+    var bank = try Bank(balance: .tokens(5_000)).proving(1...1)
     #expect(bank.ledger.nextMembers == nil)
     try join(&bank, 4, owner: 0, stake: .tokens(999))
     #expect(bank.ledger.nextMembers == nil)

@@ -21,7 +21,7 @@ struct SourceRequirementTests {
 
   @Test("4.3: a validator below the minimum stake takes no part")
   func requirement43() throws {
-    var bank = try Bank()
+    var bank = try Bank().proving(1...2)
     try bank.ask(102, .unstake(2, amount: .tokens(9_001)))
     let poor = bank.settle(bank.outcome(2), by: [0, 1, 2, 3])
     #expect(try bank.ask(0, poor) == .refused(.notMember, operation: 0))
@@ -33,7 +33,7 @@ struct SourceRequirementTests {
   func requirement44() throws {
     let difficulties = stride(from: UInt64(0), through: 3_000_000, by: 333_333)
     let rewards = try difficulties.map { difficulty in
-      var bank = try Bank()
+      var bank = try Bank().proving(1...1)
       try bank.ask(0, bank.settle(bank.outcome(1, difficulty: difficulty), by: [0, 1, 2, 3]))
       return try bank.ledger.supply().rewarded
     }
@@ -45,7 +45,7 @@ struct SourceRequirementTests {
   func requirement47() throws {
     var economy = Economy()
     economy.emission = [.init(from: 1, perSecond: .tokens(4))]
-    var bank = try Bank(economy: economy)
+    var bank = try Bank(economy: economy).proving(0...29)
     for number in 1...3 {
       try bank.ask(0, bank.settle(bank.outcome(number), by: [0, 1, 2]))
       #expect(try bank.ledger.supply().rewarded == .tokens(UInt64(4 * number)), "ten were earned")
@@ -54,7 +54,7 @@ struct SourceRequirementTests {
 
   @Test("5.5, 7.5: verdicts with a forged signature or from another network are refused")
   func requirement55() throws {
-    var bank = try Bank()
+    var bank = try Bank().proving(1...1)
     let root = bank.ledger.root
     let elsewhere = SignedOutcome(
       bank.outcome(1), by: 0, with: Bank.validatorSigner(0), chain: SHA256.hash([1]))
@@ -69,20 +69,19 @@ struct SourceRequirementTests {
 
   @Test("7.3: a majority of the stake isn't enough for a false verdict")
   func majority() throws {
-    var bank = try Bank(stakes: [26_000, 25_000, 25_000, 24_000].map { Amount.tokens($0) })
-    for wrong in [[0, 1], [0, 2], [0, 3], [1, 2]] as [Set<Int>] {
-      let lies = bank.settle(bank.outcome(1), by: [0, 1, 2, 3], wrong: wrong)
-      #expect(try bank.ask(0, lies) == .refused(.noQuorum, operation: 0))
-      let alone = bank.settle(bank.outcome(1, isProved: false), by: wrong.sorted())
-      #expect(try bank.ask(0, alone) == .refused(.noQuorum, operation: 0))
-    }
+    var bank = try Bank(stakes: [26_000, 25_000, 25_000, 24_000].map { Amount.tokens($0) }).proving(
+      1...1)
+    try bank.ask(0, bank.settle(bank.outcome(1, isProved: false), by: [0, 1]))
+    #expect(try bank.ledger.record(.claim(bank.claim(1))) == nil)
+    try bank.ask(0, bank.settle(bank.outcome(1), by: [2]))
+    #expect(bank.ledger.events.contains(.confirmed(2, claim: bank.claim(1))))
   }
 
   @Test("8.3: an accuracy below 95 % emits an event")
   func requirement83() throws {
     var economy = Economy()
     economy.accuracyWindow = 20
-    var bank = try Bank(economy: economy)
+    var bank = try Bank(economy: economy).proving(0...29)
     for number in 0..<20 { try bank.ask(0, bank.settle(bank.outcome(number), by: [0, 1, 2, 3])) }
     try bank.ask(0, bank.settle(bank.outcome(20), by: [0, 1, 2, 3], wrong: [1]))
     #expect(!bank.ledger.events.contains(.inaccurate(1, permille: 950)), "95 % is enough")

@@ -38,7 +38,6 @@ struct Bank {
       name: "bank", members: ledgerGenesis.members, parameters: parameters,
       applicationName: Ledger.Rules.settings.name, applicationRoot: ledger.root)
     ledger.network = Ledger.Network(genesis: genesis, scheme: .simulated(authority))
-    ledger.network?.recordsClaims = false
     ledger.leavesTransitions = true
   }
 
@@ -49,11 +48,15 @@ struct Bank {
 
   var chain: Digest { ledger.network?.genesis.digest ?? .zero }
 
-  /// The same bank on a network whose replicas judge claims.
-  func judging() throws -> Bank {
+  /// The same bank after a block that has proved the claims with these numbers.
+  func proving(_ numbers: ClosedRange<Int>) throws -> Bank {
     var bank = self
-    bank.ledger.network?.recordsClaims = true
+    try bank.block([(5, numbers.compactMap(Self.sample).map { proof(of: $0, by: 5) })])
     return bank
+  }
+
+  private static func sample(_ number: Int) -> Claim? {
+    try? Claim("sample", script: Array("(assert (< \(number) 0))".utf8))
   }
 
   func proof(of claim: Claim, by author: Int) -> LedgerOperation {
@@ -133,7 +136,7 @@ struct Bank {
     try #require(try ledger.validator(ReplicaID(UInt32(validator)))).stake
   }
 
-  func claim(_ number: Int) -> Digest { SHA256.hash(Array("claim \(number)".utf8)) }
+  func claim(_ number: Int) -> Digest { Self.sample(number)?.digest ?? .zero }
 
   func outcome(_ number: Int, difficulty: UInt64 = 1_000_000, isProved: Bool = true) -> ClaimOutcome
   {

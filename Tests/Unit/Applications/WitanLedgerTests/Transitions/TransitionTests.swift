@@ -7,7 +7,7 @@ import WitanPropertyKit
 struct TransitionTests {
   /// A transition with a transfer, a penalty and a reward, with the state before it.
   private func sample() throws -> (StateTransition, StateMap, Bank) {
-    var bank = try Bank()
+    var bank = try Bank().proving(1...1)
     try bank.ask(0, bank.transfer(0, 1, .tokens(5)))
     let before = bank.ledger.state
     try bank.block([

@@ -44,6 +44,16 @@ struct JudgeTests {
     #expect(try ruling(script).isProved)
   }
 
+  @Test(arguments: [
+    ("(* (- 0 2) 3 (+ x 1))", SolverStrategy.general), ("(div x 2)", .general),
+    ("(* x (+ x 1))", .polynomials), ("(mod 2 x)", .polynomials),
+  ])
+  func `only polynomials need their own strategy`(_ term: String, _ strategy: SolverStrategy) throws
+  {
+    let script = try Script("(declare-const x Int)(assert (> \(term) 0))")
+    #expect(SolverStrategy(for: script) == strategy)
+  }
+
   @Test func `a refutation contains the counterexample`() throws {
     let ruling = try ruling(
       "(declare-const x Int)(declare-const y Int)(assert (= (+ x y) 7))(assert (= x 3))")

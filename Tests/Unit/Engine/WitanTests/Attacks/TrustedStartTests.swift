@@ -91,6 +91,30 @@ struct TrustedStartTests {
     #expect(cluster[4].executed == 4)
   }
 
+  @Test func `the former members of a trusted checkpoint vouch for no receipt`() throws {
+    var cluster = try ManualCluster(observers: 4) { $0.epochLength = 4 }
+    try cluster.reconfigure(to: (4..<8).map { cluster.member($0) }, at: [0, 1, 2, 3])
+    let trusted = try TrustedCheckpoint(
+      #require(cluster[0].stable), members: cluster[0].members,
+      formerMembers: cluster.genesis.members)
+    let chain = cluster.genesis.digest
+    let request = Request(
+      number: 1, expiry: 9, operations: [[1]], signer: cluster.client(), chain: chain)
+    let replies = (0..<3).flatMap {
+      Reply.signed(
+        [ReplyBody(to: request, outcome: .result([7]))], epoch: 0, view: 0, sequence: 2,
+        by: $0.replicaID, with: cluster.nodes[$0].signer, chain: chain)
+    }
+    let receipt = Receipt(for: request, .result([7]), at: 2, replies: replies)
+    func verify(from checkpoint: TrustedCheckpoint?) throws {
+      var light = LightClient(
+        genesis: cluster.genesis, from: checkpoint, timeOfDay: 0, scheme: cluster.scheme)
+      try light.verify(receipt)
+    }
+    try verify(from: nil)
+    #expect(throws: LightClient.Fault.forgotten(0)) { try verify(from: trusted) }
+  }
+
   // Red if the journal doesn't contain the checkpoint: r3 would hide its lock, and be convicted.
   @Test("A replica that restarts without its trusted checkpoint still shows its locks")
   func restartWithout() throws {

@@ -17,14 +17,14 @@ struct ClientReadTests {
     #expect(client.session.unfinished == 0)
   }
 
-  @Test("An attested read needs f + 1 equal answers from one state", arguments: [true, false])
+  @Test(
+    "An attested read needs a quorum of equal answers from one state", arguments: [true, false])
   func attested(doAgree: Bool) throws {
     var client = try ClientHarness()
     client.handle(.read(tag: 1, question: [5], .attested(since: 8)))
     let query = client.query?.query
-    client.receive(.result([6]), to: query, at: 8, from: [0, 0])
-    client.receive(.result([7]), to: query, at: 8, from: [1])
-    client.receive(.result([7]), to: query, at: 9, from: [2])
+    client.receive(.result([7]), to: query, at: 8, from: [0])
+    client.receive(.result([7]), to: query, at: 9, from: [1, 2, 2])
     #expect(client.finished.isEmpty && query?.mode == .attested(since: 8))
     client.receive(.result([7]), to: query, at: doAgree ? 9 : 10, from: [3])
     #expect(client.finished[1] == (doAgree ? .answered([7], at: 9) : .unanswered(nil)))

@@ -185,12 +185,10 @@ struct ConnectedClientTests {
     #expect((1...3).allSatisfy { client.completions[$0] == [.failure(.unknown)] })
   }
 
-  @Test(
-    "A certified read never returns an older state than the one before it",
-    arguments: [true, false])
-  func monotonicReads(hasProof: Bool) throws {
+  @Test("A certified read never returns an older state than the one before it")
+  func monotonicReads() throws {
     var client = try ConnectedClient { $0.checkpointInterval = 4 }
-    let read: ClientCall = try hasProof ? .read(row.range, provedAfter: 1) : .ask(0, provedAfter: 1)
+    let read = ClientCall.read(row.range, provedAfter: 1)
     try client.cluster.execute(1...4, by: 1)
     // r2 and r3 miss the second certificate.
     client.cluster.delivers = { $0.to < 2 || ![.checkpoint, .manifest].contains($0.message.kind) }

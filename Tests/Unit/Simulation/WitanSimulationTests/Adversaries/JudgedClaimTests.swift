@@ -1,10 +1,10 @@
 import Testing
 import Witan
 import WitanLedger
-import WitanLedgerSimulation
 import WitanProofs
 import WitanTestSupport
 
+@testable import WitanLedgerSimulation
 @testable import WitanSimulation
 
 /// Replicas check claims before they vote.
@@ -96,6 +96,28 @@ struct JudgedClaimTests {
       if try #require(try run.bestLedger?.validator(1)).slashed > 0 { slashed.insert(1) }
     }
     #expect(slashed == [1])
+  }
+
+  @Test func `a fault that all solvers share costs no stake`() throws {
+    var scenario = scenario(.simulated)
+    (scenario.wrongSolvers, scenario.blocks) = (.all, 30)
+    var run = try Run(scenario)
+    #expect(run.complete(scenario).isComplete)
+    #expect(run.violations.map(\.description) == [])
+    #expect(!run.duties.denounced.isEmpty)
+    #expect(try #require(run.bestLedger).validators().allSatisfy { $0.slashed == 0 })
+  }
+
+  @Test func `a member whose solver alone is wrong pays for its vote`() throws {
+    let isEverSlashed = try (UInt64(1)...30).contains { seed in
+      var scenario = scenario(.simulated, attackers: [("invalid-blocks", [0])], seed: seed)
+      (scenario.wrongSolvers, scenario.blocks) = (.one, 8)
+      var run = try Run(scenario)
+      #expect(run.complete(scenario).isComplete)
+      #expect(run.violations.map(\.description) == [])
+      return try #require(try run.bestLedger?.validator(1)).slashed > 0
+    }
+    #expect(isEverSlashed)
   }
 
   @Test func `the cost of a claim doesn't depend on cached rulings`() throws {

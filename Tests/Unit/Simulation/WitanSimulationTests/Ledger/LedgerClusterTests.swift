@@ -13,6 +13,8 @@ struct LedgerClusterTests {
   ) throws -> Run {
     var scenario = Scenario()
     scenario.application = .ledger
+    scenario.judge = .simulated
+    scenario.operations = 1
     scenario.clients = 3
     scenario.blocks = blocks
     scenario.checkpoint = 8
@@ -53,10 +55,9 @@ struct LedgerClusterTests {
     #expect([0, 2, 3].allSatisfy { validators[$0].slashed == 0 })
   }
 
-  @Test func `false verdicts cost stake and rewards`() throws {
+  @Test func `false verdicts cost rewards`() throws {
     let run = try run(100) { $0.adversaries = [AdversaryRole("wrong-verdicts", machines: [3])] }
     let validators = try #require(run.bestLedger).validators()
-    #expect(validators[3].slashed > 0)
     #expect(validators[3].earned < validators[0].earned)
     #expect(validators[3].accuracy.permille < 950)
     #expect(validators[..<3].allSatisfy { $0.slashed == 0 && $0.accuracy.permille == 1_000 })
@@ -76,6 +77,7 @@ struct LedgerClusterTests {
   ) throws {
     let run = try run(150) {
       $0.seed = seed
+      $0.judge = .none
       $0.adversaries = [AdversaryRole(.forge([.manifest, .chunk]), machines: [1])]
       $0.faults = [
         Fault(.crash([3]), from: .milliseconds(300), until: .seconds(4))
@@ -91,7 +93,7 @@ struct LedgerClusterTests {
       $0.epoch = 16
       $0.replicas = 5
       $0.weights = [1, 1, 2, 2, 3]
-      $0.adversaries = [AdversaryRole("wrong-verdicts", machines: [1])]
+      $0.adversaries = [AdversaryRole("double-voter", machines: [1])]
     }
     let ledger = try #require(run.bestLedger)
     let epochMembers = try #require(try ledger.epochMembers())
