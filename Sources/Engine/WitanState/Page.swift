@@ -71,9 +71,11 @@ public final class Page: Equatable, Sendable {
   public let digest: Digest
   let height: Int
   let weight: Int
-  private let hasLinks: Bool
+  let hasLinks: Bool
   /// The offset of each entry. The weight limits a page with entries to 36 KB.
   private let starts: [UInt16]
+  /// Empty in a leaf, which is searched in place: most are read only once.
+  private let heads: KeyHeads
 
   /// Returns nil if the bytes aren't a page.
   public convenience init?(_ bytes: [UInt8]) { self.init(bytes, knownAs: nil) }
@@ -85,6 +87,7 @@ public final class Page: Equatable, Sendable {
     guard let layout = bytes.withUnsafeBytes(Self.parse) else { return nil }
     self.bytes = bytes
     (starts, weight, hasLinks) = layout
+    heads = height > 0 ? Self.heads(at: layout.starts, in: bytes) : KeyHeads()
     digest = known ?? SHA256.hash(bytes)
   }
 
@@ -109,6 +112,7 @@ public final class Page: Equatable, Sendable {
     height = 0
     weight = leaf.weight
     starts = leaf.starts
+    heads = leaf.heads
     hasLinks = leaf.hasLinks
     digest = SHA256.hash(bytes)
   }
@@ -153,13 +157,20 @@ public final class Page: Equatable, Sendable {
     }
   }
 
+  private static func heads(at starts: [UInt16], in bytes: [UInt8]) -> KeyHeads {
+    let shared = starts.dropFirst().lazy.map { Int(bytes[Int($0)]) }.min()
+    var heads = KeyHeads(prefixLength: shared ?? 0, count: starts.count)
+    forEachEntry(at: starts, in: bytes) { _, key, _, _ in heads.append(key) }
+    return heads
+  }
+
   public static func == (a: Page, b: Page) -> Bool { a.digest == b.digest }
 
   /// The weight of an entry in a leaf.
   static func weight(key: Int, payload: Int) -> Int { 4 + key + payload }
 
   /// The approximate memory of the page.
-  public var footprint: Int { 256 + bytes.count + 2 * starts.capacity }
+  public var footprint: Int { 256 + bytes.count + 2 * starts.capacity + heads.footprint }
 
   var count: Int { starts.count }
 
@@ -178,13 +189,18 @@ public final class Page: Equatable, Sendable {
     bytes.withUnsafeBytes { Entry(at: Int(starts[index]), in: $0) }
   }
 
-  /// Visits the entries in order. The pointers are valid only within `body`.
+  /// The pointers are valid only during the call.
+  typealias Visitor = (
+    _ index: Int, _ key: UnsafeRawBufferPointer, _ payload: UnsafeRawBufferPointer, _ isLink: Bool
+  ) throws -> Void
+
+  /// Visits the entries in order.
   @inline(__always)
-  func forEachEntry(
-    _ body: (
-      _ index: Int, _ key: UnsafeRawBufferPointer, _ payload: UnsafeRawBufferPointer, _ isLink: Bool
-    ) throws -> Void
-  ) rethrows {
+  func forEachEntry(_ body: Visitor) rethrows { try Self.forEachEntry(at: starts, in: bytes, body) }
+
+  @inline(__always)
+  private static func forEachEntry(at starts: [UInt16], in bytes: [UInt8], _ body: Visitor) rethrows
+  {
     try withUnsafeTemporaryAllocation(byteCount: StateMap.keyLimit, alignment: 1) { key in
       try bytes.withUnsafeBytes { bytes in
         for index in starts.indices {
@@ -245,10 +261,24 @@ public final class Page: Equatable, Sendable {
   var links: [Link] { hasLinks ? (0..<count).compactMap(link(at:)) : [] }
 
   /// The index of the last key that isn't after `key`, or -1, and whether it is that key.
-  ///
+  func find(_ key: UnsafeRawBufferPointer) -> (index: Int, isEqual: Bool) {
+    guard height > 0, hasCommonPrefix(key), let index = heads.lastIndex(before: key) else {
+      return scan(for: key)
+    }
+    return (index, false)
+  }
+
+  /// The first key follows the height and its entry's header.
+  @inline(__always)
+  private func hasCommonPrefix(_ key: UnsafeRawBufferPointer) -> Bool {
+    let length = heads.prefixLength
+    guard length > 0, length <= key.count else { return length == 0 }
+    return bytes.withUnsafeBytes { compare($0.part(5..<5 + length), key.part(0..<length)) == 0 }
+  }
+
   /// `key` has `matched` bytes in common with the previous entry. An entry that shares more with
   /// that one is before `key`, too, and one that shares less is after it.
-  func find(_ key: UnsafeRawBufferPointer) -> (index: Int, isEqual: Bool) {
+  private func scan(for key: UnsafeRawBufferPointer) -> (index: Int, isEqual: Bool) {
     bytes.withUnsafeBytes { bytes in
       var index = -1
       var matched = 0

@@ -9,14 +9,51 @@ final class PageCache: Sendable {
     let cache: PageCache
     let store: any PageSource
 
-    func page(_ digest: Digest) -> Page? { cache.page(digest, from: store) }
+    func page(_ digest: Digest) -> Page? { cache.entry(digest, from: store)?.page }
   }
 
-  /// When the newer half is full, it replaces the older one. Pages that are read move to the newer.
-  /// The keys are the first eight bytes of the digests.
+  /// A page with references to those of its children that were read. A read follows them without a
+  /// lock, and looks up only the root.
+  final class Entry: @unchecked Sendable {
+    // Unchecked: each child is set once, atomically.
+
+    let page: Page
+    /// Each is retained. `AtomicLazyReference` would take longer than the look-up that it saves.
+    private let children: UnsafeMutableBufferPointer<Atomic<Unmanaged<Entry>?>>
+
+    fileprivate init(_ page: Page) {
+      self.page = page
+      children = page.hasLinks ? .allocate(capacity: page.count) : .init(start: nil, count: 0)
+      for index in children.indices { children.initializeElement(at: index, to: Atomic(nil)) }
+    }
+
+    deinit {
+      for index in children.indices { children[index].load(ordering: .acquiring)?.release() }
+      children.deallocate()
+    }
+
+    fileprivate var footprint: Int { page.footprint + 64 + 8 * children.count }
+
+    @inline(__always)
+    func child(_ index: Int) -> Entry? {
+      index < children.count
+        ? children[index].load(ordering: .acquiring)?.takeUnretainedValue() : nil
+    }
+
+    func link(_ child: Entry, at index: Int) {
+      let retained = Unmanaged.passRetained(child)
+      let (isFirst, _) = children[index].compareExchange(
+        expected: nil, desired: retained, ordering: .acquiringAndReleasing)
+      if !isFirst { retained.release() }
+    }
+  }
+
+  /// When the newer half is full, it replaces the older one. A page that is read from the older
+  /// half gets a new entry in the newer, without children. So no entry refers to an older one, and
+  /// none keeps an evicted page in memory. The keys are the first eight bytes of the digests.
   private struct Halves {
-    var newer: [UInt64: Page] = [:]
-    var older: [UInt64: Page] = [:]
+    var newer: [UInt64: Entry] = [:]
+    var older: [UInt64: Entry] = [:]
     var bytes = 0
   }
 
@@ -25,19 +62,23 @@ final class PageCache: Sendable {
 
   init(bytes: Int) { limit = bytes / 2 }
 
-  func page(_ digest: Digest, from store: any PageSource) -> Page? {
+  func entry(_ digest: Digest, from store: any PageSource) -> Entry? {
     let key = digest.withBytes { $0.loadUnaligned(as: UInt64.self) }
     let (newer, older) = halves.withLock { halves in
-      halves.newer[key].map { ($0, nil) } ?? (nil, halves.older[key]) as (Page?, Page?)
+      halves.newer[key].map { ($0, nil) } ?? (nil, halves.older[key]?.page) as (Entry?, Page?)
     }
-    if newer?.digest == digest { return newer }
+    if newer?.page.digest == digest { return newer }
     guard let page = older?.digest == digest ? older : store.page(digest), page.digest == digest
     else { return nil }
-    halves.withLock { halves in
-      if halves.bytes > limit { halves = Halves(older: halves.newer) }
-      halves.newer[key] = page
-      halves.bytes += page.footprint
+    let entry = Entry(page)
+    // Freeing thousands of pages takes too long for the lock.
+    let evicted = halves.withLock { halves in
+      let former = halves.bytes > limit ? exchange(&halves, with: Halves(older: halves.newer)) : nil
+      halves.newer[key] = entry
+      halves.bytes += entry.footprint
+      return former
     }
-    return page
+    withExtendedLifetime(evicted) {}
+    return entry
   }
 }

@@ -75,12 +75,14 @@ final class Resident: Sendable {
 struct Node {
   let page: Page
   let resident: Resident?
+  var cached: PageCache.Entry?
 }
 
 /// The only way in which a map reads pages. It checks each one, and counts the failures: a caller
 /// that ignores an error can't hide it from the host.
 package final class PageReader: Sendable {
   package let source: any PageSource
+  private let cached: PageCache.Source?
   private let failureCount = Atomic(0)
   /// The pages that were read for a proof.
   private let log = Mutex<[Digest: Page]>([:])
@@ -91,6 +93,7 @@ package final class PageReader: Sendable {
 
   package init(_ source: any PageSource, isHosted: Bool = false, isLogging: Bool = false) {
     self.source = source
+    cached = source as? PageCache.Source
     self.isHosted = isHosted
     self.isLogging = isLogging
   }
@@ -103,8 +106,9 @@ package final class PageReader: Sendable {
   var logged: [Page] { log.withLock { $0.values.sorted { $0.digest < $1.digest } } }
 
   func read(_ digest: Digest, resident: Resident?, height: Int? = nil) throws(StateFault) -> Node {
-    guard let page = resident?.page ?? source.page(digest), page.digest == digest,
-      height == nil ? page.height != Page.valueHeight : page.height == height
+    let entry = resident == nil ? cached.flatMap { $0.cache.entry(digest, from: $0.store) } : nil
+    guard let page = resident?.page ?? (cached == nil ? source.page(digest) : entry?.page),
+      page.digest == digest, height == nil ? page.height != Page.valueHeight : page.height == height
     else {
       failureCount.add(1, ordering: .relaxed)
       throw .missing(digest)
@@ -112,13 +116,24 @@ package final class PageReader: Sendable {
     if isLogging, log.withLock({ $0.updateValue(page, forKey: digest) == nil }) {
       logSize.add(page.bytes.count, ordering: .relaxed)
     }
-    return Node(page: page, resident: resident)
+    return Node(page: page, resident: resident, cached: entry)
   }
 
   /// The page that an entry links to, or nil if the entry contains its value.
+  @inline(__always)
   func child(_ index: Int, of node: Node) throws(StateFault) -> Node? {
+    guard !isLogging, let entry = node.cached?.child(index) else {
+      return try readChild(index, of: node)
+    }
+    // It has passed the checks of `read` before.
+    return Node(page: entry.page, resident: nil, cached: entry)
+  }
+
+  private func readChild(_ index: Int, of node: Node) throws(StateFault) -> Node? {
     guard let link = node.page.link(at: index) else { return nil }
-    return try read(link.digest, resident: node.resident?.child(index), height: link.height)
+    let child = try read(link.digest, resident: node.resident?.child(index), height: link.height)
+    if let entry = child.cached { node.cached?.link(entry, at: index) }
+    return child
   }
 
   func value(_ index: Int, of leaf: Node) throws(StateFault) -> [UInt8] {
@@ -126,12 +141,11 @@ package final class PageReader: Sendable {
     return leaf.page.withPayload(at: index) { Array($0) }
   }
 
-  /// The entry with a key in the tree under a page.
-  func find(_ key: UnsafeRawBufferPointer, under top: Node) throws(StateFault) -> (
-    index: Int, leaf: Node
-  )? {
+  /// The entry with a key in the tree under a page. `filter` is that of the key.
+  func find(
+    _ key: UnsafeRawBufferPointer, _ filter: KeyFilter, under top: consuming Node
+  ) throws(StateFault) -> (index: Int, leaf: Node)? {
     var node = top
-    let filter = KeyFilter(for: key)
     while true {
       let (index, isEqual) = node.page.find(key)
       guard node.page.height > 0 else { return isEqual ? (index, node) : nil }

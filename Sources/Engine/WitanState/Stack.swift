@@ -202,7 +202,8 @@ struct Stack {
     guard let top = try tree.root.read(with: reader) else { return deletions }
     for index in edits.indices {
       try edits.withEdit(at: index) { kind, key, payload in
-        guard case .deletion = kind, try reader.find(key, under: top) != nil else { return }
+        guard case .deletion = kind, try reader.find(key, KeyFilter(for: key), under: top) != nil
+        else { return }
         deletions.append(kind, key: key, payload: payload)
       }
     }

@@ -78,23 +78,21 @@ public struct StateMap: Sendable {
       if let changed = frozen[index].changes.value(of: key) { return changed }
     }
     guard let root = try base.read(with: reader) else { return nil }
-    guard root.page.height == Page.halvesHeight else { return try value(of: key, under: root) }
+    let filter = KeyFilter(for: key)
+    func value(under top: consuming Node) throws(StateFault) -> [UInt8]? {
+      guard let (index, leaf) = try reader.find(key, filter, under: top) else { return nil }
+      return try reader.value(index, of: leaf)
+    }
+    guard root.page.height == Page.halvesHeight else { return try value(under: root) }
     guard let stack = try reader.stack(of: Half(firstByte: key.first), under: root) else {
       return nil
     }
     for index in 0..<stack.page.count {
-      if let top = try reader.child(index, of: stack), let value = try value(of: key, under: top) {
+      if let top = try reader.child(index, of: stack), let value = try value(under: top) {
         return value
       }
     }
     return nil
-  }
-
-  private func value(
-    of key: UnsafeRawBufferPointer, under top: Node
-  ) throws(StateFault) -> [UInt8]? {
-    guard let (index, leaf) = try reader.find(key, under: top) else { return nil }
-    return try reader.value(index, of: leaf)
   }
 
   /// Sets a value, or deletes it if it is nil. Reads nothing, and throws only if a limit is

@@ -190,6 +190,6 @@ private final class PageBatch: PageSource {
   func begin(over store: any PageSource) { content.withLock { $0 = Content(store: store) } }
 
   func page(_ digest: Digest) -> Page? {
-    content.withLock { $0.byDigest[digest] ?? cache.page(digest, from: $0.store) }
+    content.withLock { $0.byDigest[digest] ?? cache.entry(digest, from: $0.store)?.page }
   }
 }

@@ -102,20 +102,12 @@ public final class ApplicationClient<App: ReplicatedApplication>: Sendable {
   /// Passes a call to the engine, on the link's thread, and waits for its end.
   package func perform(_ call: ClientCall) async throws -> CallOutcome {
     let tag = driver.nextTag()
-    let cancellation = Cancellation()
     let result = await withTaskCancellationHandler {
-      await withCheckedContinuation { (caller: ClientDriver.Caller) in
-        shared.submit { [driver, timeout] in
-          // The task may have been cancelled before it got here.
-          guard !cancellation.hasCome.load(ordering: .relaxed) else {
-            return caller.resume(returning: .failure(ClientFailure.notSent(.abandoned)))
-          }
-          driver.begin(call, tag: tag, timeout: timeout, for: caller)
-        }
+      await withUnsafeContinuation { (caller: ClientDriver.Caller) in
+        pass(.call(call, tag: tag, timeout: timeout), of: caller)
       }
     } onCancel: {
-      cancellation.hasCome.store(true, ordering: .relaxed)
-      shared.submit { [driver] in driver.handle(.cancel(tag: tag)) }
+      pass(.cancel(tag: tag), of: nil)
     }
     switch result {
     case .failure where call.isRead && Task.isCancelled: throw CancellationError()
@@ -123,13 +115,17 @@ public final class ApplicationClient<App: ReplicatedApplication>: Sendable {
     }
   }
 
+  private func pass(_ event: ClientEngine.Event, of caller: ClientDriver.Caller?) {
+    if driver.add(event, of: caller) { shared.submit { [driver] in driver.handleArrivals() } }
+  }
+
   // MARK: Commands
 
   /// Has a command executed exactly once.
   @discardableResult
   public func submit(_ command: App.Command) async throws -> Executed<App.Reply> {
-    let all = try await submit(atomically: [command])
-    return Executed(reply: all.reply[0], block: all.block)
+    let outcome = try await perform(ClientCall(.commands([CBOR.encode(command)])))
+    return Executed(reply: try outcome.value(or: App.Failure.self), block: outcome.block)
   }
 
   /// Has commands executed as one transaction. If one throws, all are rolled back.
@@ -263,5 +259,3 @@ public struct Executed<Reply: Sendable>: Sendable {
   public let reply: Reply
   public let block: SequenceNumber
 }
-
-private final class Cancellation: Sendable { let hasCome = Atomic(false) }

@@ -5,13 +5,15 @@ import Witan
 final class ClientDriver: @unchecked Sendable {
   // Unchecked: used only on the loop's thread once that runs.
 
-  typealias Caller = CheckedContinuation<Result<CallOutcome, any Error>, Never>
+  typealias Caller = UnsafeContinuation<Result<CallOutcome, any Error>, Never>
 
   private let secret: ClientKey
   var key: PublicKey { secret.signer.publicKey }
   /// For other threads.
   let members: Mutex<Membership>
   private let lastTag = Atomic<UInt64>(0)
+  /// The calls and cancellations that wait for the loop's thread.
+  private let arrivals = Mutex<[(event: ClientEngine.Event, caller: Caller?)]>([])
   private unowned let link: ClientLink
   private var engine: ClientEngine
   private var callers: [UInt64: Caller] = [:]
@@ -28,10 +30,24 @@ final class ClientDriver: @unchecked Sendable {
 
   func awaits(_ reply: Reply) -> Bool { engine.session.awaits(reply) }
 
-  func begin(_ call: ClientCall, tag: UInt64, timeout: Duration, for caller: Caller) {
+  /// Takes an event on the calling task's thread. Returns whether ``handleArrivals()`` must be
+  /// scheduled.
+  func add(_ event: ClientEngine.Event, of caller: Caller?) -> Bool {
+    let count = arrivals.withLock { arrivals -> Int? in
+      // Asked under the lock, so that no cancellation arrives before its call.
+      guard caller == nil || !Task.isCancelled else { return nil }
+      arrivals.append((event, caller))
+      return arrivals.count
+    }
+    if count == nil { caller?.resume(returning: .failure(ClientFailure.notSent(.abandoned))) }
+    return count == 1
+  }
+
+  func handleArrivals() {
     if callers.isEmpty { catchUp() }
-    callers[tag] = caller
-    handle(.call(call, tag: tag, timeout: timeout))
+    let arrived = arrivals.withLock { exchange(&$0, with: []) }
+    for case (.call(_, let tag, _), let caller) in arrived { callers[tag] = caller }
+    handle(arrived.map(\.event))
   }
 
   /// Takes over the members that the link knows.
@@ -41,9 +57,11 @@ final class ClientDriver: @unchecked Sendable {
     performActions()
   }
 
-  func handle(_ event: ClientEngine.Event) {
+  func handle(_ event: ClientEngine.Event) { handle([event]) }
+
+  private func handle(_ events: [ClientEngine.Event]) {
     engine.isHeldBack = link.window.isFull
-    engine.handle(event, at: SystemClock.now)
+    engine.handle(events, at: SystemClock.now)
     performActions()
     while let next = link.window.next() { link.drivers[next]?.resume() }
   }

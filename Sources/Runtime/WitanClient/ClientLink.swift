@@ -77,7 +77,8 @@ final class ClientLink: @unchecked Sendable {
     }
     replicas.start { [unowned self] event in
       switch event {
-      case .frame(let frame, .replica(let id)): receive(frame, from: id)
+      case .frame(let frame, .replica(let id)):
+        receive(frame, from: id, provedKey: replicas.provedKey(of: id))
       case .disconnected(let id, _):
         for driver in drivers.values { driver.handle(.disconnected(id)) }
       case .connected(let id):
@@ -119,7 +120,7 @@ final class ClientLink: @unchecked Sendable {
     }
   }
 
-  func receive(_ frame: [UInt8], from replica: ReplicaID) {
+  func receive(_ frame: [UInt8], from replica: ReplicaID, provedKey: PublicKey? = nil) {
     guard !NodeQuestion.isQuestion(frame) else { return receive(answer: frame, of: replica) }
     // Invalid frames are ignored: other replicas answer, too. A frame in another member's name
     // would make a session give up on that member.
@@ -128,7 +129,7 @@ final class ClientLink: @unchecked Sendable {
       // A faulty leader can make correct replicas refuse many old requests: that costs no credit.
       guard reply.signer == replica, let driver = drivers[reply.body.client], driver.awaits(reply)
       else { return }
-      if takeCredit(of: replica) { driver.handle(.reply(reply)) }
+      if takeCredit(of: replica) { driver.handle(.reply(reply, provedKey: provedKey)) }
     } else if let answer = try? Answer(decoding: frame), answer.signer == replica {
       guard takeCredit(of: replica) else { return }
       if let driver = drivers[answer.body.client] {

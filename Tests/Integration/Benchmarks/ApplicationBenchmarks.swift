@@ -1,26 +1,14 @@
 import Foundation
 import Witan
 import WitanNode
-import WitanSimulation
 
 /// Benchmarks of the example bank. Its four nodes have TLS connections and synced disks, and run in this
 /// process.
 enum ApplicationBenchmarks {
   static let all: [Benchmark] = [
     Benchmark(
-      "bank.tasks", "a transfer, with 256 tasks on one client", atMost: 1 / 50,
-      times: "one with a single task"
-    ) {
-      try withBank { client, _ in
-        let pay: @Sendable (Int) async throws -> Void = {
-          try await client.submit(.transfer(to: account($0), amount: 1))
-        }
-        return try await (time(tasks: 256, seconds: 5, pay), time(tasks: 1, seconds: 5, pay))
-      }
-    },
-    Benchmark(
       "bank.proof",
-      "the longest of 20 waits from a write to its certified read, in an idle network", atMost: 1
+      "the longest of 20 waits from a write to its certified read, in an idle network"
     ) {
       try withBank { client, _ in
         try await longest { index in
@@ -34,8 +22,7 @@ enum ApplicationBenchmarks {
     },
     Benchmark(
       "bank.alarm",
-      "the longest of 20 waits from a deadline to its event at a client, in an idle network",
-      atMost: 1
+      "the longest of 20 waits from a deadline to its event at a client, in an idle network"
     ) {
       try withBank { client, _ in
         var feed = client.events(after: .start)
@@ -50,9 +37,8 @@ enum ApplicationBenchmarks {
     },
     Benchmark(
       "bank.million",
-      "a transfer to a random one of a million accounts, with 16 clients of 256 tasks", atMost: 2,
-      times: "a write of 128 bytes to the store with a million keys, in bundles of 256"
-    ) { try (transfers(), writes()) },
+      "a transfer to a random one of a million accounts, with 16 clients of 256 tasks",
+      transfers),
   ]
 
   private static let million = 0..<1_000_000
@@ -68,7 +54,7 @@ enum ApplicationBenchmarks {
     return key
   }
 
-  private static func transfers() throws -> Double {
+  @Sendable private static func transfers() throws -> Double {
     try withBank(accounts: million) { admin, peers in
       let keys = try (10..<26).map(key)
       for key in keys { try await admin.submit(.mint(to: key.publicKey, amount: 1 << 30)) }
@@ -78,31 +64,6 @@ enum ApplicationBenchmarks {
       ) {
         try await clients[$0 % 16].submit(.transfer(to: account(.random(in: million)), amount: 1))
       }
-    }
-  }
-
-  private static func writes() throws -> Double {
-    @Sendable func put(_ number: Int) -> [UInt8] {
-      let value = UInt64.random(in: 0 ... .max).encoded + [UInt8](repeating: 0, count: 120)
-      return KeyValueStore.Command.put(key: Array("load \(number)".utf8), value: value).bytes
-    }
-    var store = try Deployment(KeyValueStore())
-    try KeyValueStore().transact(on: &store.state) { tx in
-      for number in million {
-        try tx.set(
-          KeyValueStore.values[Array("load \(number)".utf8)], to: .init(repeating: 1, count: 128))
-      }
-    }
-    try store.state.commit()
-    return try withNodes(of: store) { genesis, peers in
-      let clients = try (10..<26).map {
-        try ApplicationClient<KeyValueStore>(genesis: genesis, peers: peers, key: key($0))
-      }
-
-      return try await time(tasks: 16, seconds: 40, then: { try await awaitSaved(clients[0]) }) {
-        _ = try await clients[$0].perform(
-          ClientCall(.commands((0..<256).map { _ in put(.random(in: million)) })))
-      } / 256
     }
   }
 

@@ -1,6 +1,6 @@
 import WitanText
 
-/// A measurement, and the goal that it must meet.
+/// A measurement, with its limit if a requirement has one.
 struct Benchmark: Sendable {
   enum Unit: String, Sendable {
     case seconds = "s"
@@ -15,37 +15,19 @@ struct Benchmark: Sendable {
   let name: String
   let summary: String
   let unit: Unit
-  /// The thing that is measured in the same run for comparison. With one, the goal is a ratio, which
-  /// holds on a slow or busy machine too.
-  let yardstick: String?
-  let goal: Double?
-  let measure: @Sendable () throws -> (value: Double, yardstick: Double?)
+  let limit: Double?
+  let measure: @Sendable () throws -> Double
 
   init(
-    _ name: String, _ summary: String, in unit: Unit = .seconds, atMost goal: Double? = nil,
+    _ name: String, _ summary: String, in unit: Unit = .seconds, atMost limit: Double? = nil,
     _ measure: @escaping @Sendable () throws -> Double
   ) {
-    (self.name, self.summary, self.unit, yardstick, self.goal) = (name, summary, unit, nil, goal)
-    self.measure = { (try measure(), nil) }
-  }
-
-  init(
-    _ name: String, _ summary: String, in unit: Unit = .seconds, atMost ratio: Double,
-    times yardstick: String,
-    _ measure: @escaping @Sendable () throws -> (value: Double, yardstick: Double?)
-  ) {
-    (self.name, self.summary, self.unit, self.yardstick, goal) = (
-      name, summary, unit, yardstick, ratio
-    )
+    self.name = name
+    self.summary = summary
+    self.unit = unit
+    self.limit = limit
     self.measure = measure
   }
-
-  var goalText: String? {
-    goal.map { goal in
-      "at most " + (yardstick.map { "\(goal.shortDescription) × \($0)" } ?? unit.text(goal))
-    }
-  }
-
 }
 
 extension [Double] {

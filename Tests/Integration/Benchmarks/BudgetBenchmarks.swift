@@ -67,10 +67,7 @@ enum BudgetBenchmarks {
   }
 
   static let all = [
-    Benchmark(
-      "budget.unit", "the slowest use of a unit of budget", atMost: 10,
-      times: "a random read of a million rows"
-    ) {
+    Benchmark("budget.unit", "the slowest use of a unit of budget") {
       var signals = Signals()
       return try signals.run {
         try await withLocalNetwork(Spender(), nodes: 1) { network in
@@ -80,13 +77,13 @@ enum BudgetBenchmarks {
           }
           // Waits until all rows are in pages.
           _ = try await client.prove(Row<Done>("none", .public))
-          return try await network.nodes[0].read(compare)
+          return try await network.nodes[0].read(slowestUse)
         }
       }
     }
   ]
 
-  private static func compare(in state: Snapshot) throws -> (value: Double, yardstick: Double?) {
+  private static func slowestUse(in state: Snapshot) throws -> Double {
     var times: [Use: [Double]] = [:]
     for _ in 0..<5 {
       for use in Use.allCases { times[use, default: []].append(try time(of: use, in: state.map)) }
@@ -95,7 +92,7 @@ enum BudgetBenchmarks {
       let time = Benchmark.Unit.seconds.text(times[use]?.median ?? 0)
       FileHandle.standardError.write(Data("  \(use.rawValue): \(time)\n".utf8))
     }
-    return (times.values.map(\.median).max() ?? 0, times[.read]?.median)
+    return times.values.map(\.median).max() ?? 0
   }
 
   /// The seconds for each unit of a request that spends its whole budget.

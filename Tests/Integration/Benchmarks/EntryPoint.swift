@@ -1,4 +1,5 @@
 import Foundation
+import Witan
 import WitanText
 
 /// `witan-bench [NAME…] [--json] [--list] [--page FILE]`
@@ -7,31 +8,17 @@ enum EntryPoint {
 
   private static let all =
     ProofBenchmarks.all + LedgerBenchmarks.all + SimulationBenchmarks.all + RollupBenchmarks.all
-    + EventBenchmarks.all + ApplicationBenchmarks.all + IndexBenchmarks.all + BudgetBenchmarks.all
-    + StateBenchmarks.all
+    + ApplicationBenchmarks.all + BudgetBenchmarks.all + StateBenchmarks.all
 
   /// Measurements whose results are tables.
   private static let studies:
     [(name: String, summary: String, run: @Sendable () throws -> Section)] = [
-      (
-        "peers", "four nodes beside four members of etcd",
-        {
-          var comparison = try Comparison()
-          return try comparison.table()
-        }
-      ),
-      (
-        "limits.costs", "processor time by thread, bytes, allocations and signatures of a write",
-        Limits.costs
-      ),
+      ("peers", "four nodes beside four members of etcd", { try Comparison().table() }),
+      ("limits.costs", "processor time by thread, bytes and signatures of a write", Limits.costs),
       ("limits.syncs", "the syncs for which a request waits in sequence", Limits.syncs),
-      ("limits.runs", "writes to a state with runs, and to a single tree", Limits.runs),
-      ("limits.followers", "the work that followers add to the members'", Limits.followers),
       ("limits.overload", "twice the load that a network can carry", Limits.overload),
       ("limits.growth", "4 to 31 real nodes", Limits.growth),
-      (
-        "limits.simulated", "up to 1,000 simulated members on a wide-area network", Limits.simulated
-      ),
+      ("limits.simulated", "up to 100 simulated members on a wide-area network", Limits.simulated),
     ]
 
   private static let help = """
@@ -40,9 +27,9 @@ enum EntryPoint {
     Usage: witan-bench [NAME…] [--json] [--list] [--page FILE]
 
     Runs the benchmarks with these names, or of these groups; by default all. Exits
-    with 1 if a goal is missed. "peers", "limits" and "state" need witan in the same
-    folder. "peers" also needs etcd, and takes ten minutes; "state" takes half an
-    hour and 20 GB of disk. "peers" and "limits" always print Markdown.
+    with 1 if a figure exceeds its limit. "peers", "limits" and "state" need witan in
+    the same folder. "peers" also needs etcd, and "limits.costs" Valgrind: run
+    .ci/setup --peers. "peers" and "limits" always print Markdown.
     --page replaces the measured sections of the page "Performance and limits".
 
     Example:
@@ -53,6 +40,12 @@ enum EntryPoint {
   static func main() {
     var arguments = Array(CommandLine.arguments.dropFirst())
 
+    if arguments.count == 3, arguments[0] == CountedReads.option {
+      let root = Digest(hex: arguments[2]) ?? .zero
+      do { return try CountedReads.read(in: arguments[1], root: root) } catch {
+        end("\(error)", code: 5)
+      }
+    }
     guard !arguments.contains("--help") else { return print(help) }
     let page = arguments.firstIndex(of: "--page").map { index in
       guard index + 1 < arguments.count, arguments[index + 1].hasSuffix(".md") else {
@@ -95,32 +88,28 @@ enum EntryPoint {
 
   private static func section(of benchmarks: [Benchmark]) throws -> Section {
     let rows = try benchmarks.map {
-      let (value, yardstick) = try $0.measure()
-      warn("\($0.name): \(value) \(yardstick.map { "beside \($0)" } ?? "")")
-      let ratio = yardstick.map { "\(Human.decimal(value / $0, places: 2)) × " } ?? ""
-      return ["`\($0.name)`", $0.summary, $0.unit.text(value), ratio + ($0.yardstick ?? "")]
+      let value = try $0.measure()
+      warn("\($0.name): \($0.unit.text(value))")
+      return ["`\($0.name)`", $0.summary, $0.unit.text(value)]
     }
     var section = Section("Other benchmarks")
-    section.add(table: rows, "benchmark", "measures", "result", "which is")
+    section.add(table: rows, "benchmark", "measures", "result")
     return section
   }
 
-  /// Prints the result, and returns whether the goal is met.
+  /// Prints the result, and returns whether it is within its limit.
   private static func run(_ benchmark: Benchmark, printsJSON: Bool) throws -> Bool? {
-    let (value, yardstick) = try benchmark.measure()
-    let ratio = yardstick.map { value / $0 }
-    let isMet = benchmark.goal.map { ratio ?? value <= $0 }
+    let value = try benchmark.measure()
+    let isMet = benchmark.limit.map { value <= $0 }
     let record: JSON = [
       "name": .string(benchmark.name), "value": .number(value),
-      "unit": .string(benchmark.unit.rawValue),
-      "yardstick": .optional(benchmark.yardstick, JSON.string),
-      "yardstickValue": .optional(yardstick, JSON.number), "ratio": .optional(ratio, JSON.number),
-      "goal": .optional(benchmark.goal, JSON.number), "met": .optional(isMet, JSON.bool),
+      "unit": .string(benchmark.unit.rawValue), "limit": .optional(benchmark.limit, JSON.number),
+      "met": .optional(isMet, JSON.bool),
     ]
     let line = [
       column(benchmark.name, 26), column(benchmark.unit.text(value), 11),
-      column(ratio.map { "\(Human.decimal($0, places: 2)) ×" } ?? "", 9),
-      column(isMet.map { $0 ? "met" : "missed" } ?? "", 8), benchmark.goalText ?? "",
+      column(isMet.map { $0 ? "met" : "missed" } ?? "", 8),
+      benchmark.limit.map { "at most \(benchmark.unit.text($0))" } ?? "",
     ]
     FileHandle.standardOutput.write(Data("\(printsJSON ? record.text : line.joined())\n".utf8))
     return isMet

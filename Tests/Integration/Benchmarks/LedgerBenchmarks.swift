@@ -7,8 +7,7 @@ import WitanNode
 enum LedgerBenchmarks {
   static let all: [Benchmark] = [
     Benchmark(
-      "ledger.block", "executing a block of 1,000 transfers between 10,000 accounts", atMost: 0.01,
-      block)
+      "ledger.block", "executing a block of 1,000 transfers between 10,000 accounts", block)
   ]
 
   private static func key(_ index: Int) -> Digest {

@@ -12,6 +12,10 @@ extension ProcessCluster {
     return cluster
   }
 
+  func fill() throws { try load("--keys \(StoreLoad.million) --fill --clients 32 --bundle 256") }
+
+  func signalAll(_ number: Int32) { for index in processes.keys { signal(number, to: index) } }
+
   func status(of index: Int) throws -> JSON? {
     try run("client --cluster . status").first { $0["replica"]?.unsigned == UInt64(index) }
   }

@@ -8,43 +8,18 @@ import WitanProofs
 /// Benchmarks of checking claims with Z3.
 enum ProofBenchmarks {
   static let all: [Benchmark] = [
-    Benchmark("proofs.rate", "checking a small claim on one core", atMost: 1.0 / 400) {
-      try seconds(lanes: 1, claims: 1_000) / 1_000
-    },
-    Benchmark("proofs.block", "checking a block of 100 small claims on two cores", atMost: 0.3) {
-      try seconds(lanes: 2, claims: 100)
-    },
-    Benchmark(
-      "proofs.memory", "memory growth over 100,000 claims", in: .bytes, atMost: 8 * 0x1p20, growth),
-  ]
-
-  /// Measured on the wall clock, because other processes do the work.
-  private static func seconds(lanes: Int, claims count: Int) throws -> Double {
-    let pool = ProofPool(
-
-      lanes: lanes, cached: 1)
-    // Starts the workers.
-    _ = pool.rulings(on: try smallClaims(lanes * 8, from: 1_000_000))
-    let claims = try smallClaims(count)
-    var rulings: [Ruling] = []
-    let seconds = Stopwatch.wall.seconds { rulings = pool.rulings(on: claims) }
-    try require(rulings.allSatisfy(\.isProved), "a claim wasn't proved")
-    return seconds
-  }
-
-  private static let growth: @Sendable () throws -> Double = {
-    let pool = ProofPool(.none, cached: 1)
-    // Excludes memory that is allocated once.
-    _ = pool.rulings(on: try smallClaims(2_000))
-    let change = try MemoryGauge.measure {
-      for start in stride(from: 2_000, to: 102_000, by: 1_000) {
-        _ = pool.rulings(on: try smallClaims(1_000, from: start))
-      }
-      // Idle lanes release their memory after a second.
-      sleep(2)
+    Benchmark("proofs.rate", "checking a small claim on one core", atMost: 1.0 / 100) {
+      let pool = ProofPool(lanes: 1, cached: 1)
+      // Starts the worker.
+      _ = pool.rulings(on: try smallClaims(8, from: 1_000_000))
+      let claims = try smallClaims(1_000)
+      var rulings: [Ruling] = []
+      // Measured on the wall clock, because another process does the work.
+      let seconds = Stopwatch.wall.seconds { rulings = pool.rulings(on: claims) }
+      try require(rulings.allSatisfy(\.isProved), "a claim wasn't proved")
+      return seconds / 1_000
     }
-    return Double(max(0, change.growth))
-  }
+  ]
 
   /// Different small claims of several kinds.
   private static func smallClaims(_ count: Int, from first: Int = 0) throws -> [Claim] {

@@ -58,8 +58,13 @@ struct WrongAnswerTests {
     switch response {
     case .replies(let replies):
       let tally = ReplyTally(for: set.request, among: session.members, in: session.light.epoch)
-      session.phase = .requesting(.init(bundle: .init(tag: 1, operations: []), tally: tally))
-      for reply in replies { session.handle(.reply(reply), at: 0, into: &effects) }
+      let bundle = ClientSession.Bundle(tag: 1, operations: [], needsReceipt: false)
+      session.phase = .requesting(.init(bundle: bundle, tally: tally))
+      for reply in replies {
+        // The thief of the retired keys can prove them to a connection, too.
+        let retired = set.genesis.members.members.first { $0.id == reply.signer }?.key
+        session.handle(.reply(reply, provedKey: retired), at: 0, into: &effects)
+      }
     case .answers(let answers, let query):
       let read: ClientSession.Read =
         switch query.mode {

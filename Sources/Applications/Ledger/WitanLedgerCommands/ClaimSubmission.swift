@@ -68,7 +68,7 @@ struct ClaimSubmission {
         try await client.submit(deposit)
       }
       // Any block with the claim proves it, even if the ledger knows it already.
-      return try await client.perform(.submit([prove])).receipt
+      return try await client.perform(.submit([prove], withReceipt: true)).receipt
     }
     guard let receipt else { throw ClientFailure.unknown }
     try TextFile.write(receipt.encoded, to: given.name + ".receipt")

@@ -79,7 +79,10 @@ extension ApplicationTransaction {
 }
 
 extension ProofPolicy {
-  fileprivate func needsProof(_ command: some Any) -> Bool {
-    (try? (command as? Command).map(claims))?.isEmpty != true
+  fileprivate func needsProof<Given>(_ command: Given) -> Bool {
+    guard Given.self == Command.self else { return true }
+    do { return try !claims(for: unsafeBitCast(command, to: Command.self)).isEmpty } catch {
+      return true
+    }
   }
 }

@@ -38,10 +38,12 @@ public struct ApplicationTransaction<App: ReplicatedApplication> {
 
   // MARK: Reading
 
+  @inlinable
   public subscript<Value>(row: Row<Value>) -> Value? {
     get throws { try state[row] }
   }
 
+  @inlinable
   public subscript<Value>(row: Row<Value>, default value: @autoclosure () -> Value) -> Value {
     get throws { try state[row] ?? value() }
   }
@@ -57,26 +59,38 @@ public struct ApplicationTransaction<App: ReplicatedApplication> {
   // MARK: Writing
 
   /// Writes a row, or deletes it if the value is nil.
+  @inlinable
   public mutating func set<Value>(_ row: Row<Value>, to value: Value?) throws {
-    guard row.key.count <= StateMap.keyLimit else {
-      throw state.meter.abort(.keyTooLong(table: row.range.table))
-    }
-    var bytes: [UInt8]?
-    if let value {
-      bytes = try? CBOR.encode(value)
-      guard let size = bytes?.count, row.key.count + size <= Bounds.rowBytes else {
-        throw state.meter.abort(.unwritable(table: row.range.table))
-      }
-    }
-    if row.key[0] >= Access.private.rawValue { hasPrivateChanges = true }
-    if !indexedTables.isEmpty { try updateIndexes(ofRow: row.key, to: bytes) }
-    try put(row.key, bytes)
+    if let value { try write(value, at: row.key) } else { try delete(row) }
   }
 
-  public mutating func delete<Value>(_ row: Row<Value>) throws { try set(row, to: nil) }
+  public mutating func delete<Value>(_ row: Row<Value>) throws {
+    try requireLength(of: row.key)
+    try change(row.key, to: nil)
+  }
+
+  @usableFromInline
+  mutating func write(_ value: some Encodable, at key: [UInt8]) throws {
+    try requireLength(of: key)
+    guard let bytes = try? CBOR.encode(value), key.count + bytes.count <= Bounds.rowBytes else {
+      throw state.meter.abort(.unwritable(table: RowRange(prefix: key).table))
+    }
+    try change(key, to: bytes)
+  }
+
+  private func requireLength(of key: [UInt8]) throws(Aborted) {
+    guard key.count > StateMap.keyLimit else { return }
+    throw state.meter.abort(.keyTooLong(table: RowRange(prefix: key).table))
+  }
+
+  private mutating func change(_ key: [UInt8], to bytes: [UInt8]?) throws {
+    if key[0] >= Access.private.rawValue { hasPrivateChanges = true }
+    if !indexedTables.isEmpty { try updateIndexes(ofRow: key, to: bytes) }
+    try put(key, bytes)
+  }
 
   /// Changes a row, or the default if the row is absent, and returns the new value.
-  @discardableResult
+  @discardableResult @inlinable
   public mutating func update<Value>(
     _ row: Row<Value>, default initial: Value, _ change: (inout Value) throws -> Void
   ) throws -> Value {
@@ -87,7 +101,7 @@ public struct ApplicationTransaction<App: ReplicatedApplication> {
   }
 
   /// Changes a row if it exists, and returns the new value.
-  @discardableResult
+  @discardableResult @inlinable
   public mutating func update<Value>(
     _ row: Row<Value>, _ change: (inout Value) throws -> Void
   ) throws -> Value? {

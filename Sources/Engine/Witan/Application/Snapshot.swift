@@ -15,16 +15,17 @@ public struct Snapshot {
     meter = Meter(budget: budget)
   }
 
+  // Accesses to single rows are inlinable, so that they are compiled for the application's types.
+  // Otherwise each would look up the layout of an optional at run time.
+  @inlinable
   public subscript<Value>(row: Row<Value>) -> Value? {
     get throws {
-      try meter.charge()
-      guard let bytes = try bytes(of: row.key) else { return nil }
-      do { return try CBOR.decode(Value.self, from: bytes) } catch {
-        throw meter.abort(.unreadable(table: row.range.table))
-      }
+      guard let bytes = try read(row.key) else { return nil }
+      return try decode(bytes, of: row.key) as Value
     }
   }
 
+  @inlinable
   public subscript<Value>(row: Row<Value>, default value: @autoclosure () -> Value) -> Value {
     get throws { try self[row] ?? value() }
   }
@@ -55,6 +56,19 @@ public struct Snapshot {
       try meter.charge()
       return try bytes(of: ReservedKey.totals()).flatMap { try? Totals(decoding: $0) }?.latest
         ?? .start
+    }
+  }
+
+  @usableFromInline
+  func read(_ key: [UInt8]) throws -> [UInt8]? {
+    try meter.charge()
+    return try bytes(of: key)
+  }
+
+  @usableFromInline
+  func decode<Value: Decodable>(_ bytes: [UInt8], of key: [UInt8]) throws -> Value {
+    do { return try CBOR.decode(Value.self, from: bytes) } catch {
+      throw meter.abort(.unreadable(table: RowRange(prefix: key).table))
     }
   }
 

@@ -5,14 +5,14 @@ public struct ClientCall: Hashable, Sendable {
     /// The latest value of the row with this key.
     case row([UInt8])
     /// From the latest state, or from a certified one at or after a block.
-    case read(Reading, provedAfter: SequenceNumber?)
-    case events(after: EventCursor)
+    indirect case read(Reading, provedAfter: SequenceNumber?)
+    indirect case events(after: EventCursor)
     case governance
-    case approval(NetworkChange)
+    indirect case approval(NetworkChange)
   }
 
   package let kind: Kind
-  private(set) var needsReceipt = false
+  package var needsReceipt = false
 
   package init(_ kind: Kind) { self.kind = kind }
 
@@ -23,7 +23,10 @@ public struct ClientCall: Hashable, Sendable {
   public static func submit(
     _ commands: [some Encodable], withReceipt: Bool = false
   ) throws -> Self {
-    var call = Self(.commands(try commands.map { try CBOR.encode($0) }))
+    var encoded: [[UInt8]] = []
+    // Without the commands' type, `map` would take longer than encoding them.
+    for index in 0..<commands.count { encoded.append(try CBOR.encode(commands[index])) }
+    var call = Self(.commands(encoded))
     call.needsReceipt = withReceipt
     return call
   }
@@ -90,43 +93,60 @@ public struct CallOutcome: Equatable, Sendable {
   public let results: [CallResult]
   /// The block that executed the call, or the last one in the state that was read.
   public let block: SequenceNumber
-  /// Proof for others, if public rows were read from a certified state.
-  public let proof: RowProof?
-  /// The receipt of the request that the call was part of. It may show other calls.
-  package let requestReceipt: Receipt?
+  /// Whether a block has executed the call. A read may have been answered without one.
+  package let isOrdered: Bool
+  private let evidence: Evidence?
+
+  /// Boxed, because few outcomes have any, and each is copied several times.
+  private indirect enum Evidence: Equatable {
+    case rows(RowProof)
+    case receipt(Receipt)
+  }
 
   package init(
-    _ results: [CallResult], in block: SequenceNumber, receipt: Receipt? = nil,
-    proof: RowProof? = nil
+    _ results: [CallResult], in block: SequenceNumber, isOrdered: Bool = false,
+    receipt: Receipt? = nil, proof: RowProof? = nil
   ) {
     self.results = results
     self.block = block
-    self.proof = proof
-    requestReceipt = receipt
+    self.isOrdered = isOrdered
+    evidence = receipt.map(Evidence.receipt) ?? proof.map(Evidence.rows)
   }
 
-  /// Proof for others, if the call had a request of its own.
-  public var receipt: Receipt? { requestReceipt.flatMap { $0.isShared ? nil : $0 } }
+  /// Proof for others, if public rows were read from a certified state.
+  public var proof: RowProof? { if case .rows(let proof) = evidence { proof } else { nil } }
+
+  /// Proof for others, if the call has asked for it.
+  public var receipt: Receipt? {
+    if case .receipt(let receipt) = evidence { receipt } else { nil }
+  }
 
   /// The decoded results. Throws the application's error, ``Aborted``, or ``ClientFailure``.
   public func values<Value: Decodable>(
     or failure: (some Decodable & Error).Type
   ) throws -> [Value] {
-    try results.filter { $0 != .rolledBack }.map { result in
-      do { return try result.get(or: failure) } catch {
-        if case .success(let bytes) = result {
-          throw ClientFailure.unreadableReply(bytes, at: block)
-        }
-        throw error
-      }
+    var values: [Value] = []
+    for result in results where result != .rolledBack {
+      values.append(try decode(result, or: failure))
     }
+    return values
   }
 
   /// The same for a call with one result.
   public func value<Value: Decodable>(or failure: (some Decodable & Error).Type) throws -> Value {
-    let all: [Value] = try values(or: failure)
-    guard let value = all.first else { throw ClientFailure.unknown }
-    return value
+    guard let result = results.first(where: { $0 != .rolledBack }) else {
+      throw ClientFailure.unknown
+    }
+    return try decode(result, or: failure)
+  }
+
+  private func decode<Value: Decodable>(
+    _ result: CallResult, or failure: (some Decodable & Error).Type
+  ) throws -> Value {
+    do { return try result.get(or: failure) } catch {
+      guard case .success(let bytes) = result else { throw error }
+      throw ClientFailure.unreadableReply(bytes, at: block)
+    }
   }
 
   /// The rows that a read of this range has found.

@@ -14,10 +14,12 @@ public struct ClientEngine: Sendable {
     case call(ClientCall, tag: UInt64, timeout: Duration? = nil)
     /// Ends a call now, as its time-out would.
     case cancel(tag: UInt64)
-    /// A reply, unverified, from the connection of its signer.
-    case reply(Reply)
+    /// A reply, unverified, from the connection of its signer. Give `provedKey` only if the
+    /// connection has authenticated each byte as coming from the owner of that key, as TLS does.
+    /// That saves the check of a signature, unless the call needs a receipt.
+    indirect case reply(Reply, provedKey: PublicKey? = nil)
     /// An answer, unverified, from the connection of its signer.
-    case answer(Answer)
+    indirect case answer(Answer)
     /// The connection to a replica broke, so that frames may have been lost.
     case disconnected(ReplicaID)
     /// ``ClientEngine/alarm`` is due.
@@ -26,17 +28,17 @@ public struct ClientEngine: Sendable {
 
   public enum Action: Sendable {
     /// Send a frame to all members but these. It may be lost.
-    case broadcast(Call, except: [ReplicaID])
+    indirect case broadcast(Call, except: [ReplicaID])
     /// Send a frame to one member. It may be lost.
-    case send(Call, to: ReplicaID)
+    indirect case send(Call, to: ReplicaID)
     /// Each call ends with exactly one of these.
     case finished(tag: UInt64, Result<CallOutcome, ClientFailure>)
     /// The members have changed: connect to the new ones.
-    case enteredEpoch(Epoch, Membership)
+    indirect case enteredEpoch(Epoch, Membership)
     /// A correct replica has refused a request for now. It is repeated less often.
     case congested(Refusal)
     /// A replica sent an invalid message, which was ignored.
-    case ignored(ReplicaID, LightClient.Fault)
+    indirect case ignored(ReplicaID, LightClient.Fault)
   }
 
   private struct OpenCall: Sendable {
@@ -129,19 +131,26 @@ public struct ClientEngine: Sendable {
   // MARK: Events and actions
 
   /// Handles an event. Call ``next()`` for the resulting actions.
-  public mutating func handle(_ event: Event, at moment: Moment) {
+  public mutating func handle(_ event: Event, at moment: Moment) { handle([event], at: moment) }
+
+  /// Handles events that have arrived together, so that their calls can share a request.
+  public mutating func handle(_ events: [Event], at moment: Moment) {
     now = Moment(max(now.uptime, moment.uptime), timeOfDay: moment.timeOfDay)
+    for event in events { take(event) }
+    sendShared()
+  }
+
+  private mutating func take(_ event: Event) {
     switch event {
     case .call(let call, let tag, let timeout): begin(call, tag: tag, timeout: timeout)
     case .cancel(let tag): cancel(tag)
-    case .reply(let reply):
+    case .reply(let reply, let key):
       deliveries.record(reply, at: now.uptime)
-      feed(.reply(reply))
+      feed(.reply(reply, provedKey: key))
     case .answer(let answer): feed(.answer(answer))
     case .disconnected(let replica): deliveries.recordLoss(at: replica)
     case .alarm: fireTimers()
     }
-    sendShared()
   }
 
   /// Returns the next action, or nil if there is nothing to do until the next event.
@@ -191,18 +200,20 @@ public struct ClientEngine: Sendable {
   // MARK: Calls
 
   private mutating func begin(_ call: ClientCall, tag: UInt64, timeout: Duration?) {
-    precondition(calls[tag] == nil, "another call has the tag \(tag)")
-    calls[tag] = OpenCall(
-      call: call, began: now.uptime, timeout: timeout.map { Micros($0) },
-      strategy: call.isRead ? ReadStrategy(call) : nil)
-    if let span = calls[tag]?.timeout {
+    let span = timeout.map { Micros($0) }
+    let open = OpenCall(
+      call: call, began: now.uptime, timeout: span, strategy: call.isRead ? ReadStrategy(call) : nil
+    )
+    let other = calls.updateValue(open, forKey: tag)
+    precondition(other == nil, "another call has the tag \(tag)")
+    if let span {
       timeouts.add(tag, at: now.uptime + span)
       let needed = min(span / 2, AdmissionLimits.leastTimeLeft)
       if !call.isRead { lastChances.add(tag, at: now.uptime + span - needed) }
     }
     switch call.kind {
     case .commands(let commands):
-      requests.add(commands, tag: tag, isAlone: call.needsReceipt, timeout: calls[tag]?.timeout)
+      requests.add(commands, tag: tag, isAlone: call.needsReceipt, timeout: span)
     case .approval(let change): requests.add([change.operation], tag: tag, isAlone: true)
     case .row, .read, .events, .governance: makeNextAttempt(tag)
     }
@@ -239,7 +250,8 @@ public struct ClientEngine: Sendable {
     while !isHeldBack, let operations = requests.nextRequest(byteLimit: limit, at: now.uptime) {
       // Another client may have used this key since the last request.
       session.skipNumbers(below: now.timeOfDay.rawValue)
-      feed(.submit(tag: Self.requestTag, operations: operations))
+      let needsReceipt = requests.sentTags.first.flatMap { calls[$0] }?.call.needsReceipt == true
+      feed(.submit(tag: Self.requestTag, operations: operations, withReceipt: needsReceipt))
     }
   }
 
@@ -282,8 +294,9 @@ public struct ClientEngine: Sendable {
   }
 
   /// Ends a call, or continues a read whose attempt has ended.
-  private mutating func conclude(_ tag: UInt64, _ result: Result<CallOutcome, ClientFailure>) {
-    guard let open = calls[tag] else { return }
+  private mutating func conclude(
+    _ open: OpenCall, _ tag: UInt64, with result: Result<CallOutcome, ClientFailure>
+  ) {
     guard let strategy = open.strategy else { return end(tag, result) }
     switch result {
     case .success(let outcome) where !outcome.results.isEmpty:
@@ -354,15 +367,20 @@ public struct ClientEngine: Sendable {
       parts = [(tag, ((try? CallResult.all(in: bytes ?? [])) ?? [])[...])]
     }
     for (tag, part) in parts {
+      guard let open = calls[tag] else { continue }
       let results: [CallResult] =
-        switch calls[tag]?.call.kind {
+        switch open.call.kind {
         // The engine answers these itself, with plain CBOR.
         case .governance, .approval: [.success(bytes ?? [])]
         case .row where sessionTag > Self.rowsTag: part.map(\.firstRow)
         default: Array(part)
         }
-      conclude(
-        tag, result.map { CallOutcome(results, in: $0.block, receipt: receipt, proof: proof) })
+      let outcome = result.map {
+        CallOutcome(
+          results, in: $0.block, isOrdered: sessionTag == Self.requestTag, receipt: receipt,
+          proof: proof)
+      }
+      conclude(open, tag, with: outcome)
     }
   }
 }

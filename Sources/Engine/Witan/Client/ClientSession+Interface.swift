@@ -3,13 +3,13 @@ extension ClientSession {
   package enum Input: Sendable {
     /// Have a bundle of operations executed, as a unit and at most once. It is refused while
     /// another bundle is in progress.
-    case submit(tag: UInt64, operations: [[UInt8]])
+    case submit(tag: UInt64, operations: [[UInt8]], withReceipt: Bool = true)
     /// Read the state.
     case read(tag: UInt64, question: [UInt8], Read)
     /// Stop waiting for a bundle or read.
     case abandon(tag: UInt64)
     /// A reply to a request, unverified. The connection must be that of its signer.
-    case reply(Reply)
+    case reply(Reply, provedKey: PublicKey? = nil)
     /// An answer to a query, unverified. The connection must be that of its signer.
     case answer(Answer)
     case timer(Timer)
@@ -46,7 +46,7 @@ extension ClientSession {
     /// Start a timer. Replaces an earlier one for the same purpose.
     case setTimer(Timer, after: Micros)
     case cancelTimer(Timer.Purpose)
-    /// Proof for others that a bundle was executed. It precedes the bundle's result.
+    /// Proof for others that a bundle was executed, if that was asked for. It precedes the result.
     case receipt(tag: UInt64, Receipt)
     /// Proof for others of a certified read. It precedes the read's result.
     case proof(RowProof)

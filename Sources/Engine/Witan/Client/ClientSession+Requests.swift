@@ -9,11 +9,10 @@ extension ClientSession {
 
   // MARK: Bundles
 
-  mutating func submit(_ tag: UInt64, _ operations: [[UInt8]], into effects: inout [Effect]) {
-    if let objection = objection(to: operations) {
-      return effects.append(.finished(tag: tag, .notTaken(objection)))
+  mutating func submit(_ bundle: Bundle, into effects: inout [Effect]) {
+    if let objection = objection(to: bundle.operations) {
+      return effects.append(.finished(tag: bundle.tag, .notTaken(objection)))
     }
-    let bundle = Bundle(tag: tag, operations: operations)
     repetitions = 0
     if isNumberChecked, let confirmedAt, now - confirmedAt <= Micros(options.probeInterval) {
       sign(bundle, into: &effects)
@@ -88,7 +87,7 @@ extension ClientSession {
     awaited.map(reply.body.answers) ?? false
   }
 
-  mutating func receive(_ reply: Reply, into effects: inout [Effect]) {
+  mutating func receive(_ reply: Reply, provedKey: PublicKey?, into effects: inout [Effect]) {
     guard awaits(reply) else { return }
     guard reply.statement.epoch == light.epoch else {
       if reply.statement.epoch > light.epoch {
@@ -96,8 +95,13 @@ extension ClientSession {
       }
       return
     }
+    var provedKey = provedKey
+    // A receipt must convince others, who can't see the connection.
+    if case .requesting(let outstanding) = phase, outstanding.bundle.needsReceipt {
+      provedKey = nil
+    }
     do throws(Rejection) {
-      receive(try light.verifier.verify(reply), into: &effects)
+      receive(try light.verifier.verify(reply, provedKey: provedKey), into: &effects)
     } catch { effects.append(.report(reply.signer, .answer(error))) }
   }
 
@@ -155,11 +159,12 @@ extension ClientSession {
     let isQuorum = members.quorum.isReached(by: power)
     let includesCorrect = members.quorum.includesCorrect(power)
     switch claim {
-    case .ran(let sequence, let outcome):
-      guard let receipt = outstanding.tally.receipt(for: claim, lineage: light.lineage) else {
-        return
+    case .ran(let sequence, let outcome) where isQuorum:
+      if outstanding.bundle.needsReceipt,
+        let receipt = outstanding.tally.receipt(for: claim, lineage: light.lineage)
+      {
+        effects.append(.receipt(tag: outstanding.bundle.tag, receipt))
       }
-      effects.append(.receipt(tag: outstanding.bundle.tag, receipt))
       ran(outstanding.bundle, outcome, at: sequence, into: &effects)
     case .expired where includesCorrect:
       // It wasn't executed and never will be: sign it again with the same number.

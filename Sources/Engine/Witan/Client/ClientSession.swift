@@ -36,6 +36,7 @@ package struct ClientSession: Sendable {
   struct Bundle: Sendable {
     let tag: UInt64
     let operations: [[UInt8]]
+    var needsReceipt = true
   }
 
   enum Phase: Sendable {
@@ -151,11 +152,12 @@ package struct ClientSession: Sendable {
     origin = origin ?? self.now
     guard !light.isExpired else { return expire(input, into: &effects) }
     switch input {
-    case .submit(let tag, let operations): submit(tag, operations, into: &effects)
+    case .submit(let tag, let operations, let needsReceipt):
+      submit(Bundle(tag: tag, operations: operations, needsReceipt: needsReceipt), into: &effects)
     case .read(let tag, let question, let read):
       begin(read, tag: tag, question: question, into: &effects)
     case .abandon(let tag): abandon(tag, into: &effects)
-    case .reply(let reply): receive(reply, into: &effects)
+    case .reply(let reply, let key): receive(reply, provedKey: key, into: &effects)
     case .answer(let answer): receive(answer, into: &effects)
     case .timer(let timer): fired(timer, into: &effects)
     }
@@ -165,7 +167,7 @@ package struct ClientSession: Sendable {
   private mutating func expire(_ input: Input, into effects: inout [Effect]) {
     for tag in tags { abandon(tag, into: &effects) }
     switch input {
-    case .submit(let tag, _), .read(let tag, _, _):
+    case .submit(let tag, _, _), .read(let tag, _, _):
       effects.append(.finished(tag: tag, .notTaken(.expired)))
     default: break
     }

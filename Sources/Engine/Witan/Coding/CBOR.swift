@@ -57,7 +57,9 @@ extension [UInt8] {
   }
 
   mutating func append(bigEndian number: UInt64, count: Int) {
-    for index in (0..<count).reversed() { append(UInt8(truncatingIfNeeded: number >> (8 * index))) }
+    Swift.withUnsafeBytes(of: number.bigEndian) {
+      append(contentsOf: UnsafeRawBufferPointer(rebasing: $0[(8 - count)...]))
+    }
   }
 
   mutating func append(byteString bytes: [UInt8]) {

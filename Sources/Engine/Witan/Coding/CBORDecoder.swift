@@ -11,11 +11,8 @@ struct CBORDecoder: Decoder, SingleValueDecodingContainer {
 
   func decode<Value: Decodable>(_ type: Value.Type) throws -> Value {
     guard depth < CBOR.depthLimit else { throw Malformed.tooDeep }
-    // Looking up a conformance takes longer than decoding these.
-    if type == UInt64.self { return try UInt64.read(from: self) }
-    if type == [UInt8].self { return try [UInt8].read(from: self) }
     if type == PublicKey.self { return try PublicKey.read(from: self) }
-    if let type = type as? any CBORScalar.Type { return try type.read(from: self) }
+    if let type = scalarType(of: type) { return try type.read(from: self) }
     if let type = type as? any CodableAsBytes.Type { return try type.read(from: self) }
     return try Value(from: deeper)
   }

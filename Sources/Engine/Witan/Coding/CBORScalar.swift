@@ -1,5 +1,5 @@
 /// A value that is encoded without a container.
-protocol CBORScalar {
+protocol CBORScalar: SendableMetatype {
   func append(to bytes: inout [UInt8])
   /// Nil if the item has another type, or is out of range.
   init?(item: CBORDecoder) throws
@@ -20,16 +20,25 @@ extension CBORScalar {
   }
 }
 
+/// Nil for any other type. Comparing with each is many times faster than looking up a conformance.
+func scalarType<Value>(of type: Value.Type) -> (any CBORScalar.Type)? {
+  let sought = ObjectIdentifier(type)
+  return scalarTypes.first { ObjectIdentifier($0) == sought }
+}
+
+/// The common ones first. Other optionals get the same bytes through `Codable`.
+private let scalarTypes: [any CBORScalar.Type] = [
+  UInt64.self, [UInt8].self, String.self, Int.self, Done.self, [UInt8]?.self, Bool.self, Bool?.self,
+  UInt32.self, Int64.self, Double.self, UInt8.self, UInt16.self, UInt128.self, UInt.self,
+  Int8.self, Int16.self, Int32.self, Int128.self, Float.self,
+]
+
 extension [UInt8] {
   /// Returns false if the value needs a container.
   mutating func append<Value>(scalar value: Value) -> Bool {
-    if Value.self == UInt64.self {
-      UInt64.append(value, to: &self)
-    } else if Value.self == [UInt8].self {
-      [UInt8].append(value, to: &self)
-    } else if Value.self == PublicKey.self {
+    if Value.self == PublicKey.self {
       PublicKey.append(value, to: &self)
-    } else if let type = Value.self as? any CBORScalar.Type {
+    } else if let type = scalarType(of: Value.self) {
       type.append(value, to: &self)
     } else if let type = Value.self as? any CodableAsBytes.Type {
       type.append(value, to: &self)

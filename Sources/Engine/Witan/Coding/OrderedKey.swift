@@ -50,6 +50,9 @@ extension [UInt8] {
     }
     if Key.self == PublicKey.self { return open(PublicKey.self) }
     if Key.self == [UInt8].self { return open([UInt8].self) }
+    if Key.self == String.self { return open(String.self) }
+    if Key.self == UInt64.self { return open(UInt64.self) }
+    if Key.self == Int.self { return open(Int.self) }
     if let type = Key.self as? any OrderedKey.Type { return open(type) }
     self += (try? CBOR.encode(key)) ?? Self(repeating: 0, count: StateMap.keyLimit)
   }

@@ -6,6 +6,15 @@ extension Verifier {
     return try vouch(for: reply, signed: reply.signed)
   }
 
+  /// The same for a reply from a connection that has proved a key. If that is the signer's key in
+  /// the reply's epoch, the signature would prove nothing more to the receiver, and isn't checked.
+  func verify(_ reply: Reply, provedKey: PublicKey?) throws(Rejection) -> Verified<Reply> {
+    guard reply.statement.kind == .reply, let members = members(of: reply.statement.epoch),
+      let seat = members.seat(of: reply.signer), members[seat].key == provedKey
+    else { return try verify(reply) }
+    return vouch(for: reply, sentFrom: seat)
+  }
+
   /// Checks the signer's membership and signature and, for a certified answer, the certificate. The
   /// application has to check the proof of the result.
   ///

@@ -221,6 +221,10 @@ public struct Verifier: Sendable {
     Verified(checked: value, seat: try seat(of: signed).1, by: Authority())
   }
 
+  func vouch(for reply: Reply, sentFrom seat: Seat) -> Verified<Reply> {
+    Verified(checked: reply, seat: seat, by: Authority())
+  }
+
   private func checkContent(
     of message: Message, seat: Seat, members: Membership
   ) throws(Rejection) {

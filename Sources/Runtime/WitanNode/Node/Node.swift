@@ -171,10 +171,12 @@ public final class Node<App: ReplicatedApplication>: Sendable {
 
   private func openStorage() throws -> [[UInt8]]? {
     let genesis = configuration.genesis
-    let stored = try configuration.storage.open()
-    guard genesis.predecessor != nil, let folder = configuration.storage as? DataFolder,
-      let former = folder.genesis,
-      former != genesis, let records = stored,
+    guard let folder = configuration.storage as? DataFolder else {
+      return try configuration.storage.open()
+    }
+    let stored = try folder.open(for: configuration.key)
+    guard genesis.predecessor != nil, let former = folder.genesis, former != genesis,
+      let records = stored,
       records.first.flatMap(Journal.Owner.network) == former.digest
     else { return stored }
     let next = try folder.enter(

@@ -65,7 +65,9 @@ public final class DataFolder: NodeStorage {
 
   // MARK: The journal
 
-  public func open() throws -> [[UInt8]]? {
+  public func open() throws -> [[UInt8]]? { try open(for: nil) }
+
+  func open(for owner: Ed25519.SecretKey?) throws -> [[UInt8]]? {
     try Self.prepare(path)
     guard !witan_exists(file(Self.backupName)) else {
       throw Diagnostic(
@@ -79,7 +81,7 @@ public final class DataFolder: NodeStorage {
           "another process uses \(path.quotedPath)", remedy: "stop it, or choose another folder")
       }
       state.lock = lock
-      try pages.withLock { $0 = try PageFile(file("state")) }
+      try pages.withLock { $0 = try PageFile(file("state"), of: owner) }
       guard witan_exists(file("journal")) else { return nil }
       var records: [[UInt8]] = []
       var ends: Set<Digest> = []

@@ -10,23 +10,17 @@ final class PageDatabase: PageStore, @unchecked Sendable {
   /// As long as LMDB's reference to a long value.
   private static let placeholder = [UInt8](repeating: 0, count: 8)
 
-  /// A tag follows each page, so that reading it needs no SHA-256. Only this process has the
-  /// secret: pages of an earlier run, or of a file from elsewhere, are hashed.
-  private static let secret: [UInt8] = (0..<16).map { _ in .random(in: 0 ... .max) }
-
-  private static func tagKey(for digest: Digest) -> Digest {
-    var hash = SHA256()
-    secret.withUnsafeBytes { hash.update($0) }
-    hash.update(digest)
-    return hash.finish()
-  }
-
+  /// A tag follows each page, so that reading it needs no SHA-256. Its nonce is the page's digest.
+  /// Only the file's owner can make tags: pages with those of another key are hashed.
+  private let tags: GMAC
   private var handle: OpaquePointer?
   private let path: String
 
   /// Throws ``StateFault/storeLost`` if the file is damaged.
-  init(_ path: String, isReadOnly: Bool = false) throws {
+  init(_ path: String, of owner: Ed25519.SecretKey? = nil, isReadOnly: Bool = false) throws {
     self.path = path
+    let seed = owner?.seed ?? (0..<32).map { _ in .random(in: 0 ... .max) }
+    tags = GMAC(secret: SHA256.hash(Array("witan/1P".utf8) + seed))
     // Even a reader writes to the lock. In a stranger's folder, it could be a link to the reader's key.
     if isReadOnly, case let lock = witan_lstat("\(path)-lock"), lock.exists,
       !lock.isRegular || lock.links > 1
@@ -94,16 +88,20 @@ final class PageDatabase: PageStore, @unchecked Sendable {
   }
 
   func page(_ digest: Digest) -> Page? {
-    var value: UnsafeMutableRawPointer? = nil
-    var size: Int = 0
-    defer { withExtendedLifetime(self) { witan_free(value) } }
-    let code = digest.withBytes {
-      witan_lmdb_get(handle, $0.baseAddress, Page.byteLimit + Poly1305.tagSize, &value, &size)
-    }
+    var transaction: OpaquePointer?
+    var value = MDB_val()
+    let code = digest.withBytes { witan_lmdb_find(handle, $0.baseAddress, &transaction, &value) }
     guard code == 0 else { return nil }
-    let stored = UnsafeRawBufferPointer(start: value, count: size)
-    let bytes = [UInt8](UnsafeRawBufferPointer(rebasing: stored.dropLast(Poly1305.tagSize)))
-    let isOwn = Poly1305.verifies(stored, key: Self.tagKey(for: digest))
+    defer { withExtendedLifetime(self) { mdb_txn_abort(transaction) } }
+    guard (GMAC.tagSize...Page.byteLimit + GMAC.tagSize).contains(value.mv_size) else { return nil }
+    var isOwn = false
+    let bytes = [UInt8](unsafeUninitializedCapacity: value.mv_size) { stored, count in
+      guard witan_lmdb_copy(value, stored.baseAddress) == 0 else { return }
+      count = value.mv_size - GMAC.tagSize
+      let tag = UnsafeRawBufferPointer(stored).loadUnaligned(
+        fromByteOffset: count, as: UInt128.self)
+      isOwn = tags.tag(of: .init(start: stored.baseAddress, count: count), nonce: digest) == tag
+    }
     return Page(bytes, knownAs: isOwn ? digest : nil)
   }
 
@@ -132,9 +130,8 @@ final class PageDatabase: PageStore, @unchecked Sendable {
     var tagged: [UInt8] = []
     for page in pages {
       tagged.replaceSubrange(tagged.indices, with: page.bytes)
-      page.bytes.withUnsafeBytes {
-        Poly1305.appendTag(of: $0, key: Self.tagKey(for: page.digest), to: &tagged)
-      }
+      let tag = page.bytes.withUnsafeBytes { tags.tag(of: $0, nonce: page.digest) }
+      withUnsafeBytes(of: tag ?? 0) { tagged.append(contentsOf: $0) }
       try set(page.digest, to: tagged)
     }
     try check(witan_lmdb_commit(transaction), "write")

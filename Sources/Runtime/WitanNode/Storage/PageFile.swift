@@ -22,6 +22,7 @@ public final class PageFile: PageStore {
   }
 
   private let path: String
+  private let owner: Ed25519.SecretKey?
   private var copyPath: String { "\(path).new" }
   private let compactionDelay: Micros
   private let database = Mutex<PageDatabase?>(nil)
@@ -32,8 +33,12 @@ public final class PageFile: PageStore {
 
   /// Opens the file, or creates it. Other processes may read it meanwhile, but this process must
   /// not open it twice.
+  ///
+  /// With the node's key as the `owner`, the pages of earlier runs are checked as cheaply as new
+  /// ones. Otherwise they are hashed.
   public init(
-    _ path: String, isReadOnly: Bool = false, compactingAfter delay: Duration = .seconds(20)
+    _ path: String, of owner: Ed25519.SecretKey? = nil, isReadOnly: Bool = false,
+    compactingAfter delay: Duration = .seconds(20)
   ) throws {
     // The file may be a link to another disk.
     let isLink = witan_lstat(path).isLink
@@ -43,9 +48,10 @@ public final class PageFile: PageStore {
     defer { witan_free(target) }
     let path = target.flatMap { isLink ? String(cString: $0) : nil } ?? path
     self.path = path
+    self.owner = owner
     compactionDelay = Micros(delay)
     guard !isReadOnly else {
-      try database.withLock { $0 = try PageDatabase(path, isReadOnly: true) }
+      try database.withLock { $0 = try PageDatabase(path, of: owner, isReadOnly: true) }
       return
     }
     compaction.withLock { end(&$0) }
@@ -67,9 +73,9 @@ public final class PageFile: PageStore {
   private func opened() throws -> PageDatabase {
     if let present = database.withLock(\.self) { return present }
     let opened: PageDatabase
-    do { opened = try PageDatabase(path) } catch StateFault.storeLost {
+    do { opened = try PageDatabase(path, of: owner) } catch StateFault.storeLost {
       try moveAside()
-      opened = try PageDatabase(path)
+      opened = try PageDatabase(path, of: owner)
     }
     database.withLock { $0 = opened }
     return opened
@@ -136,12 +142,12 @@ public final class PageFile: PageStore {
     switch compaction {
     case .failed: break
     case .idle where isDeleted(source), .due where isDeleted(source):
-      compaction = .copying(to: try PageDatabase(copyPath), after: .zero)
+      compaction = .copying(to: try PageDatabase(copyPath, of: owner), after: .zero)
     case .idle: if isSparse { compaction = .due(at: SystemClock.uptime + compactionDelay) }
     case _ where !isSparse && !isDeleted(source): end(&compaction)
     case .due(let time):
       guard time <= SystemClock.uptime, source.room / 2 > usage.used else { return }
-      compaction = .copying(to: try PageDatabase(copyPath), after: .zero)
+      compaction = .copying(to: try PageDatabase(copyPath, of: owner), after: .zero)
     case .copying(let copy, var last):
       var pages: [Page] = []
       var bytes: Int = 0

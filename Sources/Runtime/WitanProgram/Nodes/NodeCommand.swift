@@ -16,6 +16,7 @@ package enum NodeCommand {
     var follow: [Peer]?
     var gateway: Address?
     var clientLimit: Int?
+    var cacheBytes: UInt64?
     var gatewayRate: Int?
     var replica: UInt32?
     var checkpoint: String?
@@ -52,6 +53,8 @@ package enum NodeCommand {
         "audit-days", \.auditDays, .integer(0...UInt64(100_000)),
         "days for which records for audits are kept (default: 21)"),
       .option("archive-size", \.archiveBytes, .size(), "their maximum size (default: 16GiB)"),
+      .option(
+        "cache-size", \.cacheBytes, .size(), "memory for pages of the state (default: 32MiB)"),
       .option(
         "client-limit", \.clientLimit, .integer(1...1_000_000),
         "the most connections of clients (default: 1024)"),
@@ -182,6 +185,7 @@ package enum NodeCommand {
     configuration.sources = options.follow?.addresses ?? [:]
     configuration.advertisedAddress = options.advertise
     configuration.clientLimit = options.clientLimit ?? configuration.clientLimit
+    configuration.cacheBytes = options.cacheBytes.map(Int.init) ?? configuration.cacheBytes
     configuration.solverLibrary = options.solver
     configuration.checkpoint = try options.checkpoint.map { try TrustedCheckpoint(file: $0) }
     if let days = options.auditDays { configuration.auditPeriod = .days(days) }

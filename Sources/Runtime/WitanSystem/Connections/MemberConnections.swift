@@ -128,6 +128,11 @@ package final class MemberConnections {
     open[Route(replica: replica, purpose: .votes, rank: .regular)] != nil
   }
 
+  /// The key that the other side of a client's connection to a replica has proved.
+  package func provedKey(of replica: ReplicaID) -> PublicKey? {
+    open[Route(replica: replica, purpose: .client)]?.channel.peer
+  }
+
   var isMember: Bool { keys.members.contains { $0.id == identity } }
 
   package func admit(_ next: [Member]) {

@@ -238,7 +238,7 @@ package struct StateChecker: Checker {
         return "its commands run in another order than they were called"
       }
       return fault(in: outcome, of: commands, by: client)
-    case .row(let key) where outcome.requestReceipt != nil:
+    case .row(let key) where outcome.isOrdered:
       return fault(in: outcome, of: [Request.separateCalls + key], by: client)
     case .row(let key):
       return fault(

@@ -18,7 +18,6 @@ package struct ClientMachine: Sendable {
   /// The number of its next turn. Events for earlier ones are ignored.
   var turn: UInt32 = 0
   var alarm: Micros?
-  var receipts = 0
 }
 
 /// The clients of a cluster. Their nodes come after the machines.
@@ -115,7 +114,9 @@ package struct Clients: RandomAccessCollection, Sendable {
     handle(.alarm, at: client, on: &fabric)
   }
 
-  mutating func receive(_ position: UInt32, at client: Int, on fabric: inout Fabric) {
+  mutating func receive(
+    _ position: UInt32, at client: Int, provedKey: PublicKey?, on fabric: inout Fabric
+  ) {
     let content = fabric.packets.content(at: position)
     let sender = fabric.packets[position].sender
     let node = fabric.names.count + client
@@ -124,7 +125,7 @@ package struct Clients: RandomAccessCollection, Sendable {
     case .reply(let reply):
       fabric.emit(.messages, node, .gotReply(reply, from: sender))
       forgeReceipts(with: reply, of: client, on: &fabric)
-      handle(.reply(reply), at: client, on: &fabric)
+      handle(.reply(reply, provedKey: provedKey), at: client, on: &fabric)
     case .answer(let answer):
       fabric.emit(.messages, node, .gotAnswer(answer, from: sender))
       handle(.answer(answer), at: client, on: &fabric)
@@ -146,7 +147,7 @@ package struct Clients: RandomAccessCollection, Sendable {
     case .send(let call, let replica):
       send(call, from: node, to: fabric.homes(of: replica), on: &fabric)
     case .finished(let tag, let result):
-      if let receipt = try? result.get().requestReceipt {
+      if let receipt = try? result.get().receipt {
         present(receipt, of: client, on: &fabric)
       }
       let finished = FinishedCall(time: fabric.now, client: client, tag: tag, result: result)
@@ -212,11 +213,10 @@ package struct Clients: RandomAccessCollection, Sendable {
 
   // MARK: Receipts
 
-  /// Shows every eighth receipt to the checkers. The client also signs a second request with the
-  /// same number, claims the replies for that one, and changes random fields.
+  /// Shows a receipt to the checkers. The client also signs a second request with the same
+  /// number, claims the replies for that one, and changes random fields.
   private mutating func present(_ receipt: Receipt, of client: Int, on fabric: inout Fabric) {
-    all[client].receipts += 1
-    guard fabric.log.observed.contains(.clients), all[client].receipts % 8 == 1 else { return }
+    guard fabric.log.observed.contains(.clients) else { return }
     let request = receipt.request
     var forged = receipt
     forged.request = Request(

@@ -54,7 +54,8 @@ extension Cluster {
       return fabric.drop(index, at: node)
     }
     guard node < machines.count else {
-      return clients.receive(index, at: node - machines.count, on: &fabric)
+      let key = provedKey(for: index)
+      return clients.receive(index, at: node - machines.count, provedKey: key, on: &fabric)
     }
     guard isAwake(node) else {
       if machines[node].state == .paused { return machines[node].missed.append(event.ticket) }
@@ -74,6 +75,22 @@ extension Cluster {
     }
     if hasCosts, machines[node].isHonest { return enqueue(index, at: node) }
     hand(index, to: node)
+  }
+
+  /// The key that the sender of a reply has proved to the client's connection. A faulty machine that
+  /// replies in a correct member's name has stolen that member's retired key, if there is one.
+  private func provedKey(for packet: UInt32) -> PublicKey? {
+    guard case .reply(let reply) = fabric.packets.content(at: packet) else { return nil }
+    let sender = fabric.packets[packet].sender
+    let verifier = machines[sender].host.engine.replica.verifier
+    let named = verifier.members(of: reply.statement.epoch)?.members.first { $0.id == reply.signer }
+    func keys(of machine: Int) -> [PublicKey] {
+      ([machines[machine].signer] + machines[machine].laterSigners).map(\.publicKey)
+    }
+    let own = keys(of: sender)
+    guard let named, let home = fabric.homes(of: named.id).first else { return own[0] }
+    return own.contains(named.key)
+      ? named.key : keys(of: home).prefix { $0 != named.key }.last ?? own[0]
   }
 
   /// Whether one of two correct machines has closed the other's connection, because that was

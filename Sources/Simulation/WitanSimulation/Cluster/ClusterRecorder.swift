@@ -189,7 +189,7 @@ extension AskingOutcome {
   ) -> (AskingOutcome, SequenceNumber?) {
     switch result {
     case .success(let outcome):
-      (outcome.requestReceipt == nil ? .answered : .executed, outcome.block)
+      (outcome.isOrdered ? .executed : .answered, outcome.block)
     case .failure(.resultTooLong(let block)), .failure(.unreadableReply(_, let block)):
       (.executed, block)
     case .failure(.declined), .failure(.refuted), .failure(.forbidden),

@@ -61,7 +61,22 @@ struct Liar: Adversary {
   }
 
   mutating func replaceReply(_ reply: Reply, _ context: inout AdversaryContext) -> Reply? {
-    replace(reply, of: .reply, Packet.Content.reply, &context)
+    let told = replace(reply, of: .reply, Packet.Content.reply, &context)
+    if told != reply, told.body.outcome.isExecuted { impersonateOthers(with: told, &context) }
+    return told
+  }
+
+  /// Repeats a reply in each other member's name. A client needn't check the signature of a reply
+  /// whose connection has proved a key, but then it must check which key that is.
+  private func impersonateOthers(with reply: Reply, _ context: inout AdversaryContext) {
+    guard let own = context.signer(of: context.id) else { return }
+    let statement = reply.statement
+    for member in context.members.members where member.id != context.id {
+      context.earlyResponses += Reply.signed(
+        [reply.body], epoch: statement.epoch, view: statement.view, sequence: statement.sequence,
+        by: member.id, with: own, chain: context.chain
+      ).map(Packet.Content.reply)
+    }
   }
 
   mutating func replaceAnswer(_ answer: Answer, _ context: inout AdversaryContext) -> Answer? {

@@ -46,7 +46,7 @@ struct ModelChecker: Checker {
       // A read in a request was compared with the results of its block.
       guard
         let call = reads.removeValue(forKey: CallName(client: observation.node, tag: finished.tag)),
-        case .success(let outcome) = finished.result, outcome.requestReceipt == nil,
+        case .success(let outcome) = finished.result, !outcome.isOrdered,
         var state = recent.last(where: { $0.block == outcome.block })
       else { return }
       // Members answer within the budget of their epoch, which may be later than the state's.

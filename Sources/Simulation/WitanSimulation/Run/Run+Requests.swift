@@ -78,7 +78,8 @@ extension Run {
   mutating func askNext(_ client: Int) {
     guard asked < load.asks else { return }
     asked += 1
-    guard let call = workload.nextCall(of: client, in: &self) else { return }
+    guard var call = workload.nextCall(of: client, in: &self) else { return }
+    if case .commands = call.kind, asked % 8 == 1 { call.needsReceipt = true }
     if case .events = call.kind { feeds.insert(asked) }
     // Such a read may wait for a write that only this client would make.
     let limit = call.provedAfter == nil ? nil : Micros.milliseconds(500)

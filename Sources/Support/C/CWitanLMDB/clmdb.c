@@ -76,8 +76,8 @@ int witan_lmdb_open(const char *path, bool is_read_only, MDB_env **env) {
   struct stat status;
   if (!stat(path, &status) && status.st_size / sysconf(_SC_PAGESIZE) > sysconf(_SC_PHYS_PAGES) / 2) flags |= MDB_NORDAHEAD;
   int code = ENOMEM, file;
-  // The map takes only address space, of which there may be less.
-  for (size_t size = (size_t)1 << 40; code == ENOMEM && size >= 1 << 26; size /= 2) {
+  // The map takes only address space, of which there may be less. Valgrind reports that as EINVAL.
+  for (size_t size = (size_t)1 << 40; (code == ENOMEM || code == EINVAL) && size >= 1 << 26; size /= 2) {
     if ((code = mdb_env_create(env))) return code;
     mdb_env_set_assert(*env, on_assertion);
     mdb_env_set_mapsize(*env, size);
@@ -98,22 +98,22 @@ witan_lmdb_usage witan_lmdb_measure(MDB_env *env) {
   return (witan_lmdb_usage){tree.ms_entries, used * tree.ms_psize, (file.me_last_pgno + 1) * tree.ms_psize};
 }
 
-static int copy_value(MDB_txn *txn, const void *key, size_t limit, void **value, size_t *size) {
-  MDB_val name = {key_size, (void *)key}, found;
-  int code = mdb_get(txn, main_database, &name, &found);
+int witan_lmdb_find(MDB_env *env, const void *key, MDB_txn **txn, MDB_val *value) {
+  MDB_val name = {key_size, (void *)key};
+  int code;
+  GUARD(code, mdb_txn_begin(env, NULL, MDB_RDONLY, txn));
   if (code) return code;
-  if (found.mv_size > limit || !(*value = malloc(found.mv_size))) return MDB_CORRUPTED;
-  memcpy(*value, found.mv_data, *size = found.mv_size);
-  return 0;
+  GUARD(code, mdb_get(*txn, main_database, &name, value));
+  if (code) mdb_txn_abort(*txn);
+  return code;
 }
 
-int witan_lmdb_get(MDB_env *env, const void *key, size_t limit, void **value, size_t *size) {
-  MDB_txn *txn;
+// Called through a pointer, because the compiler could move a plain copy out of its guard.
+static void *(*volatile copy_bytes)(void *, const void *, size_t) = memcpy;
+
+int witan_lmdb_copy(MDB_val value, void *target) {
   int code;
-  GUARD(code, mdb_txn_begin(env, NULL, MDB_RDONLY, &txn));
-  if (code) return code;
-  GUARD(code, copy_value(txn, key, limit, value, size));
-  mdb_txn_abort(txn);
+  GUARD(code, !copy_bytes(target, value.mv_data, value.mv_size));
   return code;
 }
 

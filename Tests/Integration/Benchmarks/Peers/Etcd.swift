@@ -56,7 +56,11 @@ final class Etcd {
     }
   }
 
+  /// Suspends all members, or lets them continue.
+  func signal(_ number: Int32) { for member in members { kill(member.processIdentifier, number) } }
+
   private func stop() {
+    signal(SIGCONT)
     while let member = members.popLast() {
       member.terminate()
       member.waitUntilExit()
@@ -89,41 +93,39 @@ final class Etcd {
     var keys: Set<[UInt8]> = []
     while keys.count < load.bundle { keys.insert(key(&draw)) }
     let all = keys.map { field(1, $0) + (load.isRead ? [] : field(2, StoreLoad.value(&draw))) }
-    return load.bundle == 1 ? all[0] : all.flatMap { field(2, field(2, $0)) }
+    guard load.readsFirst || load.bundle > 1 else { return all[0] }
+    let reads = load.readsFirst ? keys.flatMap { field(2, field(1, field(1, $0))) } : []
+    return reads + all.flatMap { field(2, field(2, $0)) }
   }
 
   func run(_ load: StoreLoad) throws -> StoreLoad.Tally {
-    try run(load, calls: load.rate.map { Int($0 * load.seconds) } ?? .max, key: load.key)
+    try run(load, calls: .max, key: load.key)
   }
 
   private func run(_ load: StoreLoad, calls limit: Int, key: (inout Draw) -> [UInt8]) throws
     -> StoreLoad.Tally
   {
-    // Garbage collection would disturb Witan's turn.
-    defer { Thread.sleep(forTimeInterval: 1.5) }
-    let (port, method) = (try leaderPort(), load.isRead ? "Range" : load.bundle > 1 ? "Txn" : "Put")
+    let port = try leaderPort()
+    let method = load.isRead ? "Range" : load.readsFirst || load.bundle > 1 ? "Txn" : "Put"
     let connections = try (0..<(load.hasOwnKeys ? (load.callers + 63) / 64 : 1)).map { _ in
       try GRPCConnection(port: port, method: "/etcdserverpb.KV/\(method)")
     }
     var sockets = connections.map { pollfd(fd: $0.socket, events: Int16(POLLIN), revents: 0) }
     var (tally, draw, sent) = (StoreLoad.Tally(), Draw(seed: .random(in: 0 ... .max)), 0)
     let start = StoreLoad.now
-    var isSending: Bool {
-      sent < limit && StoreLoad.now < start + load.seconds + (load.rate == nil ? 0 : 2)
-    }
+    var isSending: Bool { sent < limit && StoreLoad.now < start + load.seconds }
     while isSending || tally.latencies.count < sent {
-      while isSending, case let due = load.rate.map({ start + Double(sent) / $0 }),
-        due.map({ $0 <= StoreLoad.now }) ?? true, sent - tally.latencies.count < load.callers
-      {
+      while isSending, sent - tally.latencies.count < load.callers {
         connections[sent / 64 % connections.count].call(
-          Self.message(for: load, key, &draw), start: due ?? StoreLoad.now)
+          Self.message(for: load, key, &draw), start: StoreLoad.now)
         sent += 1
       }
       for connection in connections { try connection.flush() }
-      poll(&sockets, nfds_t(sockets.count), load.rate == nil ? 100 : 1)
+      poll(&sockets, nfds_t(sockets.count), 100)
       for (socket, connection) in zip(sockets, connections) where socket.revents != 0 {
         for call in try connection.receive() {
-          try require(call.replyBytes > (load.isRead ? 128 : 0), "a call to etcd failed")
+          let least = load.isRead || load.readsFirst ? 128 : 0
+          try require(call.replyBytes > least, "a call to etcd failed")
           tally.record(since: call.start, until: start + load.seconds, of: load.seconds)
         }
       }

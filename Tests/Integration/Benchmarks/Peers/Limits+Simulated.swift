@@ -1,6 +1,5 @@
 import Harness
 import Witan
-import WitanReport
 import WitanSimulation
 import WitanText
 
@@ -11,39 +10,22 @@ extension Limits {
   private static let bundleBytes = 256 * 155
 
   static func simulated() throws -> Section {
-    var section = Section("Up to 1,000 members, simulated")
-    let results = try [4, 7, 16, 31, 100, 300, 1_000].map { size in
-      let bundles = max(24, 8_000 / size)
+    var section = Section("Up to 100 members, simulated")
+    let results = try [4, 7, 16, 31, 100].map { size in
+      let bundles = 8_000 / size
       return (
         size: size, latency: try time(of: 1, bytes: 155, among: size),
-        rate: try Double(256 * bundles) / time(of: bundles, bytes: bundleBytes, among: size),
-        limit: 256 * Double(bandwidth) / Double(bundleBytes * (size - 1))
+        rate: try Double(256 * bundles) / time(of: bundles, bytes: bundleBytes, among: size)
       )
     }
     section.add(
       """
       Each member has four cores, 1 Gbit/s, and the costs `\(prices)`. Messages take 30 to 70 ms. Up to 200 bundles
       are in flight, and are timed until all members have executed them. Checkpoints and the clients' links cost nothing here, and `minimum-view-timeout` is a
-      minute. The last column is calculated: the limit of a leader that sent whole blocks instead of digests.
+      minute.
       """)
-    let rows = results.map {
-      [Human.count($0.size), $0.latency.asTime, $0.rate.asCount, $0.limit.asCount]
-    }
-    section.add(
-      table: rows, "members", "a lone write", "writes a second in bundles",
-      "limit with whole blocks")
-    let lines = [
-      LineChart.Line(
-        name: "simulated", points: results.map { .init(x: Double($0.size), y: $0.rate) }),
-      LineChart.Line(
-        name: "limit with whole blocks",
-        points: results.map { .init(x: Double($0.size), y: $0.limit) }),
-    ]
-    section.add(
-      LineChart(
-        title: "Throughput against the members", x: Axis("members", .logarithmic),
-        y: Axis("writes a second", .logarithmic), lines: lines),
-      as: "throughput-by-members")
+    let rows = results.map { [Human.count($0.size), $0.latency.asTime, $0.rate.asCount] }
+    section.add(table: rows, "members", "a lone write", "writes a second in bundles")
     return section
   }
 

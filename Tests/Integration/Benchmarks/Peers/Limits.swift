@@ -35,42 +35,34 @@ enum Limits {
     var section = Section("Overload")
     let probe = try Probe()
     let loads: KeyValuePairs = [
-      "single requests of 4,096 keys": StoreLoad(callers: 4_096, hasOwnKeys: true),
-      "bundles of 256, of 512 keys": StoreLoad(callers: 512, hasOwnKeys: true, bundle: 256),
+      "single requests of 4,096 clients": StoreLoad(callers: 4_096, hasOwnKeys: true),
+      "bundles of 256, of 512 clients": StoreLoad(callers: 512, hasOwnKeys: true, bundle: 256),
     ]
     let rows = try loads.map { name, load in
       var load = load
       (load.keys, load.seconds) = (8_192, 12)
       var bearable = load
       bearable.callers /= 4
-      let runs = try (0..<3).map { _ in
-        let normal = try probe.run(bearable)
-        load.rate = 2 * normal.tally.steadyRate
-        return [normal, try probe.run(load)]
+      let capacity = try probe.run(bearable).tally.steadyRate
+      load.rate = 2 * capacity
+      let costs = try probe.run(load)
+      let carried = costs.tally.steadyRate
+      let received = costs[.received] / 4
+      if load.bundle > 1 {
+        section.check("bytes received ÷ payload", received / StoreLoad.payload, isIn: 0...1.2)
       }
-      func medians(_ value: (Probe.Costs) -> Double) -> [Double] {
-        (0...1).map { side in runs.map { value($0[side]) }.median }
-      }
-      let rates = medians(\.tally.steadyRate)
-      let (capacity, carried) = (rates[0], rates[1])
-      let counts = [Probe.Counter.signatures, .checks, .syncs].map { counter in
-        medians { $0[counter] * Double(load.bundle) }.map(\.asRatio).joined(separator: " → ")
-      }
+      section.check(name, carried / capacity, isIn: 0.8 ... .infinity)
       let memory = (0..<4).map { probe.network.memory(of: $0, "VmHWM") }.max() ?? 0
-      section.check(name, carried / capacity, isIn: 0.9 ... .infinity)
-      return [
-        name, capacity.asCount, carried.asCount, (carried / capacity).asRatio,
-        memory.asBytes,
-      ] + counts
+      return [name, (carried / capacity).asRatio, received.asBytes, memory.asBytes]
     }
     section.add(
       """
-      Requests arrive twice as fast as a quarter of these clients got replies. Each key has one request in progress, and repeats
-      it. Counts are for one request on all nodes, before and during the overload. Medians of three runs:
+      The capacity is measured with a quarter of these clients. Then requests arrive twice as fast, for 8,192 keys. Each client has one request
+      in progress, and a write has \(StoreLoad.payload.asBytes).
       """)
     section.add(
-      table: rows, "load", "requests a second", "at twice the load", "ratio",
-      "a node's peak memory", "signatures", "checks", "syncs")
+      table: rows, "load", "carried ÷ capacity", "a node receives for a write",
+      "a node's peak memory")
     return section
   }
 

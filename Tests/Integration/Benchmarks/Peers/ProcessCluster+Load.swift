@@ -75,15 +75,18 @@ extension StoreLoad {
   fileprivate func run(on clients: [Client], from start: Double, into tally: ConditionLock<Tally>)
     async throws
   {
-    let (end, seed) = (start + seconds, UInt64.random(in: 0...1 << 60))
+    let end = writes == nil ? start + seconds : .infinity
+    let seed = UInt64.random(in: 0...1 << 60)
     try await withThrowingDiscardingTaskGroup { group in
       for number in 0..<callers {
         group.addTask {
           var (draw, due) = (
             Draw(seed: seed + UInt64(number)), rate.map { start + Double(number) / $0 }
           )
+          var left = writes.map { ($0 / bundle + number) / callers } ?? .max
           // An overloaded network would never get to the last calls.
-          while due ?? Self.now < end, Self.now < end + 2 {
+          while left > 0, due ?? Self.now < end, Self.now < end + 2 {
+            left -= 1
             if let due, due > Self.now { try await Task.sleep(for: .seconds(due - Self.now)) }
             let began = due ?? Self.now
             try await call(clients[number % clients.count], &draw)
@@ -104,6 +107,10 @@ extension StoreLoad {
       (readsFirst ? KeyValueStore.Command.swap : KeyValueStore.Command.put)(
         key(&draw), Self.value(&draw))
     }
-    try await client.submit(atomically: puts)
+    if bundle == 1 {
+      try await client.submit(puts[0])
+    } else {
+      try await client.submit(atomically: puts)
+    }
   }
 }

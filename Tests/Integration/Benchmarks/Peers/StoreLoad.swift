@@ -1,6 +1,7 @@
 import Witan
 import WitanDraw
 import WitanNode
+import WitanStore
 
 /// Calls to a key-value store, in the same way for Witan and etcd. Keys are random, and values have 128 bytes.
 struct StoreLoad: Sendable {
@@ -23,6 +24,15 @@ struct StoreLoad: Sendable {
   }
 
   static let million = 1_000_000
+  /// The writes after which the merges of a million keys repeat. A merge into the base begins when
+  /// the runs have half of the keys, and ln 2 million random writes change that many.
+  static let cycle = 700_000
+  static let bundles = Self(callers: 128, hasOwnKeys: true, bundle: 256)
+  /// The bytes of one write in a request.
+  static let payload = Double(
+    4
+      + KeyValueStore.Command.put(key: key(million / 2), value: .init(repeating: 0, count: 128))
+      .bytes.count)
   static var now: Double { Double(SystemClock.uptime.rawValue) / 1e6 }
 
   /// Each makes one call after the other.
@@ -31,12 +41,20 @@ struct StoreLoad: Sendable {
   var hasOwnKeys = false
   var bundle = 1
   var isRead = false
-  /// Whether each write reads its row first, as in most applications. Only for Witan.
+  /// Whether each write reads its row first, as in most applications.
   var readsFirst = false
   /// Calls a second, instead of as many as possible. Their latency counts from when they were due.
   var rate: Double?
   var keys = million
   var seconds = 10.0
+  /// The number of writes after which Witan's turn ends, however long they take.
+  var writes: Int?
+
+  var forOneCycle: Self {
+    var load = self
+    load.writes = Self.cycle
+    return load
+  }
 
   /// As in `witan client load`.
   static func key(_ number: Int) -> [UInt8] { Array("load \(number)".utf8) }

@@ -1,17 +1,15 @@
-// Preloaded into nodes: counts signatures, syncs, bytes and allocations in the file $WITAN_PROBE, and delays syncs.
+// Preloaded into nodes: counts signatures, syncs and bytes in the file $WITAN_PROBE, and delays syncs.
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <fcntl.h>
-#include <pthread.h>
 #include <stdint.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/mman.h>
 #include <time.h>
 #include <unistd.h>
 
 // In the order of Probe.Counter. Times are in microseconds.
-static struct { _Atomic uint64_t delay, slept, syncs, signatures, checks, bytes, received, hashed, allocations, replica_allocations; } *shared;
+static struct { _Atomic uint64_t delay, slept, syncs, signatures, checks, bytes, received, hashed; } *shared;
 
 __attribute__((constructor)) static void start(void) {
   shared = mmap(0, sizeof *shared, PROT_READ | PROT_WRITE, MAP_SHARED, open(getenv("WITAN_PROBE"), O_RDWR), 0);
@@ -54,25 +52,9 @@ ssize_t read(int socket, void *bytes, size_t count) {
   return received;
 }
 
-// Each thread gathers these first. A shared counter for each call would slow the nodes down.
-static __thread __attribute__((tls_model("initial-exec"))) uint64_t hashed, allocations, is_replica;
-
-int pthread_setname_np(pthread_t thread, const char *name) {
-  is_replica = strcmp(name, "witan-replica") == 0;
-  return REAL(pthread_setname_np)(thread, name);
-}
-
 int SHA256_Update(void *context, const void *bytes, size_t count) {
+  // Each thread gathers these first. A shared counter for each call would slow the nodes down.
+  static __thread __attribute__((tls_model("initial-exec"))) uint64_t hashed;
   if ((hashed += count) >= 8192) shared->hashed += hashed, hashed = 0;
   return REAL(SHA256_Update)(context, bytes, count);
-}
-
-void *malloc(size_t size) {
-  extern void *__libc_malloc(size_t);
-  if (++allocations >= 256 && shared) {
-    shared->allocations += allocations;
-    if (is_replica) shared->replica_allocations += allocations;
-    allocations = 0;
-  }
-  return __libc_malloc(size);
 }

@@ -6,7 +6,8 @@ import WitanState
 
 /// A state that is saved with runs, beside a dictionary.
 private struct History {
-  var worker = StateWorker(MemoryPages())
+  /// The cache is so small that it often evicts pages, and the links between them.
+  var worker = StateWorker(MemoryPages(), cacheBytes: 64 << 10)
   var root = Digest.zero
   var model: [Bytes: Bytes] = [:]
 
@@ -63,6 +64,7 @@ struct RunTests {
         let range = history.model.entries {
           !$0.lexicographicallyPrecedes(start) && $0.lexicographicallyPrecedes(end)
         }
+        for key in keys { try expect(history.map.value(of: key) == history.model[key]) }
         let proof = try history.map.proving(read).proof
         try expect(
           read(StateMap(root: history.root, in: proof.source)) == [

@@ -18,8 +18,9 @@ typedef struct {
 } witan_lmdb_usage;
 witan_lmdb_usage witan_lmdb_measure(MDB_env *env);
 
-// Returns a copy of the value, which the caller frees.
-int witan_lmdb_get(MDB_env *env, const void *key, size_t limit, void **value, size_t *size);
+// On success, the value lies in the file's map until the caller aborts the transaction. Read it only with witan_lmdb_copy.
+int witan_lmdb_find(MDB_env *env, const void *key, MDB_txn **txn, MDB_val *value);
+int witan_lmdb_copy(MDB_val value, void *target);
 
 // Copies up to *count keys after the given one, and sets *count to their number.
 int witan_lmdb_keys(MDB_env *env, const void *after, void *keys, size_t *count);

@@ -121,6 +121,29 @@ struct ClientRequestTests {
     #expect(client.finished[1] == .executed([7], at: 3))
   }
 
+  /// The key that r2's connection has proved, and whether a receipt is wanted.
+  private static let connections: [(key: ReplicaID?, withReceipt: Bool)] = [
+    (2, false), (2, true), (3, false), (nil, false),
+  ]
+
+  @Test(arguments: connections)
+  func `a signature is needless only if its key is proved, and no receipt is wanted`(
+    connection: (key: ReplicaID?, withReceipt: Bool)
+  ) throws {
+    var client = try ClientHarness()
+    let network = client.network
+    client.synchronize(at: 1)
+    client.handle(.submit(tag: 1, operations: [[1]], withReceipt: connection.withReceipt))
+    let request = try #require(client.request)
+    client.receive(.result([7]), to: request, at: 3, from: [0, 1])
+    let unsigned = Reply.signed(
+      [ReplyBody(to: request, outcome: .result([7]))], epoch: 0, view: 0, sequence: 3, by: 2,
+      with: network.signer(3), chain: network.chain)[0]
+    client.handle(.reply(unsigned, provedKey: connection.key.map { network.signer($0).publicKey }))
+    #expect(client.finished.isEmpty != (connection.key == 2 && !connection.withReceipt))
+    #expect(!client.effects.contains { if case .receipt = $0 { true } else { false } })
+  }
+
   @Test("TOCS §4.2: an unanswered request is sent to all again, with growing pauses")
   func repetition() throws {
     var client = try ClientHarness()

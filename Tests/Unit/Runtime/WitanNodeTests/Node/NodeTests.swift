@@ -277,7 +277,7 @@ struct NodeTests {
       let client = try network.client { _, text in
         if text.hasPrefix("ignored") { checks.add(1, ordering: .relaxed) }
       }
-      let call = Task { try await client.submit([1]) }
+      let call = Task { try await client.submitWithReceipt([1]) }
       defer { call.cancel() }
       while checks.load(ordering: .relaxed) == 0 { try await Task.sleep(for: .milliseconds(10)) }
       // The status arrives after the replies.

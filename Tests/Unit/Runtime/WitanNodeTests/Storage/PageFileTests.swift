@@ -50,6 +50,23 @@ struct PageFileTests {
     #expect(try PageFile("\(folder)/\(name)").page(page.digest) == page)
   }
 
+  @Test func `only its owner's tag saves the hashing of a page, also after a restart`() throws {
+    let folder = try TemporaryFolder()
+    let keys = try [1, 2].map {
+      try #require(Ed25519.SecretKey(seed: .init(repeating: $0, count: 32)))
+    }
+    // A page under a wrong digest shows whether it is hashed.
+    let forged = try #require(Page([0xFF, 1], knownAs: .zero))
+    let file = try PageFile(folder.path("state"), of: keys[0])
+    try file.write([forged], deleting: [])
+    file.close()
+    for (owner, isHashed) in [(keys[0], false), (keys[1], true), (nil, true)] {
+      let reopened = try PageFile(folder.path("state"), of: owner)
+      defer { reopened.close() }
+      #expect(reopened.page(.zero)?.digest == (isHashed ? SHA256.hash(forged.bytes) : .zero))
+    }
+  }
+
   // Red if the copy misses a write.
   @Test("A sparse file shrinks while it is written and read", .patience(seconds: 60))
   func compaction() throws {

@@ -11,10 +11,8 @@ struct ReceiptCheckTests {
     var oracle = Oracle(watching: &cluster)
     var blind = StateChecker(oracle.context)
     cluster.startClient(1, .equivocates)
-    cluster.ask(
-      0,
-      .call(ClientCall(.commands([KeyValueStore.Command.swap(key: [1], value: nil).bytes])), tag: 1)
-    )
+    let command = KeyValueStore.Command.swap(key: [1], value: nil)
+    cluster.ask(0, .call(try .submit([command], withReceipt: true), tag: 1))
     cluster.run(for: .seconds(2))
     var valid: [Receipt] = []
     var refused = 0
