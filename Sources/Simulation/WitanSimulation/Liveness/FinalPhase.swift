@@ -180,9 +180,9 @@ struct FinalPhase {
     try demand(within: limit, underLoad: true) { excess($0) { _ in normal * 4 } }
   }
 
-  /// Crashes the leader, if the others are still a quorum.
+  /// Crashes the leader of the latest open view, if the others are still a quorum.
   private mutating func demandPromptFailover() throws {
-    let replicas = members.map(run.cluster.replica(at:))
+    let replicas = members.map(run.cluster.replica(at:)).filter { $0.phase == .active }
     guard let latest = replicas.max(by: { ($0.epoch, $0.view) < ($1.epoch, $1.view) }),
       let leader = members.first(where: { run.cluster.name(of: $0) == latest.currentLeader })
     else { return }
