@@ -96,8 +96,8 @@ class Gateway(unittest.TestCase):
         cls.folder = folder(cls.addClassCleanup)
         for name in [*range(5), "admin"]:
             cls.registry(f"keygen --out {name}.key")
-        # With this threshold, even a small state has runs.
-        cls.registry("network create --keys 0.key,1.key,2.key,3.key --administrators admin.key --owner admin.key --set run-threshold=1 --out genesis")
+        # With this threshold, even a small state has deltas.
+        cls.registry("network create --keys 0.key,1.key,2.key,3.key --administrators admin.key --owner admin.key --set delta-threshold=1 --out genesis")
         addresses = [f"127.0.0.1:{free_port()}" for _ in range(6)]
         peers = ",".join(f"{index}={addresses[index]}" for index in range(4))
         for index in range(5):

@@ -1,5 +1,5 @@
-/// The Bloom filter of a leaf's keys. In a run it follows the link to the leaf, so that a read
-/// skips most runs without reading any of their leaves.
+/// The Bloom filter of a leaf's keys. In a delta it follows the link to the leaf, so that a read
+/// skips most deltas without reading any of their leaves.
 struct KeyFilter {
   static let byteLimit = 128
 

@@ -59,7 +59,7 @@ public final class Page: Equatable, Sendable {
   /// The longest value that is stored in its leaf.
   static let inlineLimit = 1_024
   static let valueHeight = 0xFF
-  /// The heights of the pages above the trees of a state with runs: see `Stack`.
+  /// The heights of the pages above the trees of a state with deltas: see `Stack`.
   static let halvesHeight = 0xFE
   static let stackHeight = 0xFD
   static let linkMark = 0xFFFF

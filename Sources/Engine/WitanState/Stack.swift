@@ -16,13 +16,13 @@ enum Half: UInt8, CaseIterable {
 }
 
 /// The trees of one half of a state, newest first. The last one is the *base*, and the others are
-/// *runs*. A key has the value in the newest tree that contains it.
+/// *deltas*. A key has the value in the newest tree that contains it.
 ///
 /// In a large tree, nearly every write replaces a whole leaf. So a checkpoint with many writes
-/// stores them as a run, whose leaves are full. Runs are merged into an older tree when they can
+/// stores them as a delta, whose leaves are full. Deltas are merged into an older tree when they can
 /// change many entries in each of its leaves.
 ///
-/// A merge *drains* some adjacent runs into the next tree: each checkpoint moves their first
+/// A merge *drains* some adjacent deltas into the next tree: each checkpoint moves their first
 /// entries there, until they, or the leaves that they replace, are in proportion to its own writes.
 /// Its work is therefore bounded, and all replicas have the same pages after each checkpoint.
 ///
@@ -60,8 +60,8 @@ struct Stack {
 
     var bytes: Int { weight + longBytes }
 
-    /// Whether a new run is cheaper than changing a tree of this weight.
-    func deserveRun(
+    /// Whether a new delta is cheaper than changing a tree of this weight.
+    func deserveDelta(
       above treeWeight: @autoclosure () throws -> Int, threshold: Int
     ) rethrows -> Bool {
       try count > threshold && treeWeight() > 2 * bytes
@@ -77,7 +77,7 @@ struct Stack {
 
   /// The maximum number of trees, which bounds the cost of a read and the size of a proof.
   static let limit = 12
-  /// The number of levels in all trees from which no run is added. Chosen keys could make each tree
+  /// The number of levels in all trees from which no delta is added. Chosen keys could make each tree
   /// very high.
   private static let levelLimit = 40
 
@@ -94,7 +94,7 @@ struct Stack {
 
   // MARK: Pages
 
-  /// A half of a state, with or without runs.
+  /// A half of a state, with or without deltas.
   init(_ half: Half, under root: Node, builder: Builder) throws {
     self.builder = builder
     guard root.page.height == Page.halvesHeight else {
@@ -151,10 +151,12 @@ struct Stack {
 
   // MARK: Changes
 
-  /// Without a threshold, no run is added and nothing is merged.
-  mutating func apply(_ changes: Changes, of half: Half, runThreshold: Int?) throws {
+  /// Without a threshold, no delta is added and nothing is merged.
+  mutating func apply(_ changes: Changes, of half: Half, deltaThreshold: Int?) throws {
     let writes = Writes(in: changes, of: half)
-    if try trees.isEmpty || runThreshold.map({ try needsRun(for: writes, threshold: $0) }) == true {
+    if try trees.isEmpty
+      || deltaThreshold.map({ try needsDelta(for: writes, threshold: $0) }) == true
+    {
       trees.insert(Tree(), at: 0)
     }
     try changes.visitLists(half) { edits in
@@ -165,21 +167,21 @@ struct Stack {
     }
     try removeEmptyTrees()
     longBytes = trees.count > 1 ? longBytes + writes.longBytes : 0
-    guard let runThreshold else { return }
+    guard let deltaThreshold else { return }
     beginMerges()
     // Merges outrun the writes, and continue slowly without any. The base has twice the weight of
-    // the runs that drain into it, so the leaves limit only a merge whose keys are spread unevenly.
-    let least = 16 * runThreshold + 1
+    // the deltas that drain into it, so the leaves limit only a merge whose keys are spread unevenly.
+    let least = 16 * deltaThreshold + 1
     try continueMerges(
       at: Pace(
         entries: writes.weight * 3 / 2 + writes.longBytes / 32 + least,
         leaves: 4 * (writes.bytes + least)))
   }
 
-  private func needsRun(for writes: Writes, threshold: Int) throws -> Bool {
+  private func needsDelta(for writes: Writes, threshold: Int) throws -> Bool {
     let levels = try trees.reduce(0) { try $0 + 1 + ($1.root.read(with: reader)?.page.height ?? 0) }
     return trees.count < Self.limit && levels < Self.levelLimit
-      && (trees[0].isDraining || writes.deserveRun(above: trees[0].weight, threshold: threshold))
+      && (trees[0].isDraining || writes.deserveDelta(above: trees[0].weight, threshold: threshold))
   }
 
   private func builder(forTreeAt index: Int) -> Builder {
@@ -229,8 +231,8 @@ struct Stack {
     !trees[index].isDraining && (index == 0 || !trees[index - 1].isDraining)
   }
 
-  /// The idle runs just above a tree drain into it when they have half the weight of the base, or
-  /// two and a half times that of a run. About four runs of one size thus become one.
+  /// The idle deltas just above a tree drain into it when they have half the weight of the base, or
+  /// two and a half times that of a delta. About four deltas of one size thus become one.
   private mutating func beginMerges() {
     for target in trees.indices.reversed() where isIdle(target) {
       let sources = Array((0..<target).reversed().prefix(while: isIdle))
@@ -254,7 +256,7 @@ struct Stack {
     try removeEmptyTrees()
   }
 
-  /// Moves the first entries of some runs into the next tree.
+  /// Moves the first entries of some deltas into the next tree.
   private mutating func drain(_ sources: Range<Int>, at pace: Pace) throws {
     let tops = try trees[sources].compactMap { try $0.root.read(with: reader) }
     var cursor = try TreeCursor(KeyRange(), under: tops, reading: reader)
@@ -300,14 +302,14 @@ struct Stack {
 }
 
 extension Builder {
-  /// Returns the root of a state after changes. A single tree gets its first run only when that
+  /// Returns the root of a state after changes. A single tree gets its first delta only when that
   /// pays.
   func apply(
-    _ changes: Changes, to root: StateMap.Root, runThreshold: Int?
+    _ changes: Changes, to root: StateMap.Root, deltaThreshold: Int?
   ) throws -> StateMap.Root {
-    guard !changes.isEmpty || runThreshold != nil else { return root }
+    guard !changes.isEmpty || deltaThreshold != nil else { return root }
     guard let top = try root.read(with: reader),
-      try usesStacks(for: changes, under: top, runThreshold)
+      try usesStacks(for: changes, under: top, deltaThreshold)
     else {
       var root = root
       try changes.visitLists { edits in
@@ -319,7 +321,7 @@ extension Builder {
     }
     let halves = try Half.allCases.compactMap { half in
       var stack = try Stack(half, under: top, builder: self)
-      try stack.apply(changes, of: half, runThreshold: runThreshold)
+      try stack.apply(changes, of: half, deltaThreshold: deltaThreshold)
       return try stack.finish().map { (key: [half.rawValue], node: $0) }
     }
     let node = try page(height: Page.halvesHeight, above: halves)
@@ -327,12 +329,12 @@ extension Builder {
   }
 
   private func usesStacks(
-    for changes: Changes, under top: Node, _ runThreshold: Int?
+    for changes: Changes, under top: Node, _ deltaThreshold: Int?
   ) throws -> Bool {
     if top.page.height == Page.halvesHeight { return true }
-    guard let runThreshold else { return false }
-    return try Stack.Writes(in: changes).deserveRun(
-      above: Stack.weight(under: top, reading: reader), threshold: runThreshold)
+    guard let deltaThreshold else { return false }
+    return try Stack.Writes(in: changes).deserveDelta(
+      above: Stack.weight(under: top, reading: reader), threshold: deltaThreshold)
   }
 
   /// A page of links whose keys differ in their first bytes, or nil without any.

@@ -11,7 +11,7 @@ import WitanCrypto
 ///
 /// A write is kept in memory and hashed later, together with all others. Everything else is read
 /// from pages, each of which is checked against the root. The root depends only on the entries,
-/// unless the map continues a checkpoint that a host has stored with runs: see ``mergedRoot``.
+/// unless the map continues a checkpoint that a host has stored with deltas: see ``mergedRoot``.
 public struct StateMap: Sendable {
   /// A new value of a key, or its deletion.
   public struct Change: Equatable, Sendable {
@@ -46,7 +46,7 @@ public struct StateMap: Sendable {
 
   var base = Root()
   /// The changes up to each checkpoint that isn't saved yet, oldest first.
-  var frozen: [(checkpoint: UInt64, changes: Changes, runThreshold: Int?)] = []
+  var frozen: [(checkpoint: UInt64, changes: Changes, deltaThreshold: Int?)] = []
   var changes = Changes()
   package var reader: PageReader
   /// A sum over all writes, in any order. It is no digest, and only helps to find where two runs
@@ -149,7 +149,7 @@ public struct StateMap: Sendable {
   }
 
   /// The root that the entries have as a single tree. It is equal for equal entries, whatever their
-  /// history. If the map has runs, this reads all of it. Otherwise it is ``root``.
+  /// history. If the map has deltas, this reads all of it. Otherwise it is ``root``.
   public var mergedRoot: Digest {
     get throws {
       let map = try hashed()
@@ -166,20 +166,21 @@ public struct StateMap: Sendable {
 
   /// With a threshold, the latest changes are those of a checkpoint, and are stored as a host would
   /// store them.
-  package func hashed(runThreshold: Int? = nil) throws(StateFault) -> StateMap {
+  package func hashed(deltaThreshold: Int? = nil) throws(StateFault) -> StateMap {
     var map = StateMap(root: .zero, reader)
-    do { map.base = try root(builtBy: Builder(reading: reader), runThreshold: runThreshold) } catch
-    {
+    do {
+      map.base = try root(builtBy: Builder(reading: reader), deltaThreshold: deltaThreshold)
+    } catch {
       throw error as? StateFault ?? .storeLost
     }
     return map
   }
 
-  func root(builtBy builder: Builder, runThreshold: Int? = nil) throws -> Root {
+  func root(builtBy builder: Builder, deltaThreshold: Int? = nil) throws -> Root {
     let saved = try frozen.reduce(base) {
-      try builder.apply($1.changes, to: $0, runThreshold: $1.runThreshold)
+      try builder.apply($1.changes, to: $0, deltaThreshold: $1.deltaThreshold)
     }
-    return try builder.apply(changes, to: saved, runThreshold: runThreshold)
+    return try builder.apply(changes, to: saved, deltaThreshold: deltaThreshold)
   }
 
   var layers: [Changes] { frozen.map(\.changes) + [changes] }
@@ -220,8 +221,8 @@ public struct StateMap: Sendable {
 
   /// Marks the present entries as those of a checkpoint. Its threshold stays with it, so that the
   /// map has the same root before and after it is saved.
-  package mutating func freeze(as checkpoint: UInt64, runThreshold: Int? = nil) {
-    frozen.append((checkpoint, changes, runThreshold))
+  package mutating func freeze(as checkpoint: UInt64, deltaThreshold: Int? = nil) {
+    frozen.append((checkpoint, changes, deltaThreshold))
     changes = Changes()
   }
 

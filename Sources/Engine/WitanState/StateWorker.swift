@@ -40,7 +40,7 @@ extension StateJob {
   package static let memoryBytes = 2 * batchBytes + 8 * EditList.byteLimit
 }
 
-/// Saves checkpoints, collects old pages and stores fetched ones. Use one for each run of a
+/// Saves checkpoints, collects old pages and stores fetched ones. Use one for each start of a
 /// replica.
 public struct StateWorker<Store: PageStore>: Sendable {
   /// The number of pages that are deleted at once.

@@ -68,7 +68,7 @@ final class ClientLink: @unchecked Sendable {
       send(lineageQuery, to: carrier.node, for: PublicKey())
       return loop.run()
     }
-    loop.turnEnded = { [unowned self] in connections.flush() }
+    loop.iterationEnded = { [unowned self] in connections.flush() }
     replicas.lineage = (
       { [unowned self] in lineageQuery }, { [unowned self] in receive(lineage: $0) }
     )

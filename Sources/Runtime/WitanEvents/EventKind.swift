@@ -1,222 +1,136 @@
-/// The kinds of events. Those of validators are below 64, those of replicas start there. The
-/// numbers are part of the file format and are never reused.
+/// The kind of an event, as a number. The numbers are part of the file format, and are never reused.
+///
+/// This module has the kinds of replicas. A study of other nodes adds its own, and names them in an
+/// ``EventCatalogue``:
+///
+/// | numbers | kinds |
+/// |---|---|
+/// | 0 to 3 | those of any recording |
+/// | 4 to 47 | free for a study |
+/// | 48 to 55 | free for its messages, which arrive at the subject |
+/// | 56 to 63 | free for what its actors find out about a subject |
+/// | from 64 | those of replicas |
 @frozen
-public enum EventKind: UInt8, Sendable, CaseIterable {
-  case simulationStart = 0
-  case simulationEnd = 1
-  case epochStart = 2
-  case epochEnd = 3
-  case slotStart = 4
-  case slotEnd = 5
-  case committeeSelected = 6
-  case committeeMember = 7
-  case proposerAssigned = 8
-  case blockProposed = 9
-  case blockReceived = 10
-  case attestationCreated = 11
-  case attestationReceived = 12
-  case attestationOnL1 = 13
-  case l1Submission = 14
-  case l1Finalized = 15
-  case nodeOnline = 16
-  case nodeOffline = 17
-  case messageDropped = 18
-  case pendingBlock = 19
-  case provenBlock = 20
-  case finalisedBlock = 21
-  case callRefused = 22
-  case l1Block = 23
-  case l1Reorganised = 24
-  case transactionSubmitted = 25
-  case proofStarted = 26
-  case proofFinished = 27
-  case worldStateAdvanced = 28
-  case blockPrepared = 29
-  case blockVerified = 30
-  case signaturesCollected = 31
-  case rewardPaid = 32
-  case slashed = 33
-  case equivocationSeen = 34
-  case partitionChanged = 35
-  case presenceDeclared = 36
-  case nodeSynced = 37
-  case l1FeePaid = 38
-  case meshLink = 39
-  case sideTaken = 40
-  case validatorKey = 41
-  case blockHash = 42
+public struct EventKind: Hashable, Sendable {
+  public let rawValue: UInt8
 
-  case networkBegan = 64
-  case machinePresent = 65
-  case machineStarted = 66
-  case machineDied = 67
-  case machineHalted = 68
-  case machineResumed = 69
-  case machineParted = 70
-  case faultPlanned = 71
-  case epochEntered = 72
-  case memberSeated = 73
-  case membersRefused = 74
-  case viewEntered = 75
-  case viewAwaited = 76
-  case leaderSuspected = 77
-  case messageSent = 78
-  case messageReceived = 79
-  case messageLost = 80
-  case messageRefused = 81
-  case requestReceived = 82
-  case timerFired = 83
-  case proposalAccepted = 84
-  case proposalRefused = 85
-  case prepared = 86
-  case decided = 87
-  case decisionSigned = 88
-  case executed = 89
-  case claimsProved = 90
-  case checkpointReached = 91
-  case checkpointStable = 92
-  case transferStarted = 93
-  case stateInstalled = 94
-  case stateRestored = 95
-  case stateDiverged = 96
-  case mempoolChanged = 97
-  case faultProved = 98
-  case evidencePiece = 99
-  case verdictGiven = 100
-  case requestSent = 101
-  case readAsked = 102
-  case replySent = 103
-  case askingEnded = 104
-  case misbehaved = 105
-  case violationFound = 106
-  case runJudged = 107
-  case scenarioRun = 108
-  case textPiece = 109
+  @inlinable public init(_ rawValue: UInt8) { self.rawValue = rawValue }
+
+  /// Whether the event belongs to a PBFT cluster.
+  public var isOfReplicas: Bool { rawValue >= 64 }
+
+  // The generic operator is slow in unoptimised builds, and each `case` of a `switch` calls it.
+  @inlinable public static func ~= (pattern: Self, kind: Self) -> Bool {
+    pattern.rawValue == kind.rawValue
+  }
 }
 
 extension EventKind {
-  /// The names of an event's fields. A field without a name isn't used by the kind.
-  package struct Layout: Hashable, Sendable {
-    package let name: String
-    package let value: String?
-    package let detail: String?
-    package let extra: String?
+  public static let simulationStart = EventKind(0)
+  public static let simulationEnd = EventKind(1)
+  public static let rewardPaid = EventKind(2)
+  public static let slashed = EventKind(3)
 
-    init(_ name: String, value: String? = nil, detail: String? = nil, extra: String? = nil) {
-      self.name = name
-      self.value = value
-      self.detail = detail
-      self.extra = extra
-    }
-  }
+  public static let networkBegan = EventKind(64)
+  public static let machinePresent = EventKind(65)
+  public static let machineStarted = EventKind(66)
+  public static let machineDied = EventKind(67)
+  public static let machinePaused = EventKind(68)
+  public static let machineResumed = EventKind(69)
+  public static let machineParted = EventKind(70)
+  public static let faultPlanned = EventKind(71)
+  public static let epochEntered = EventKind(72)
+  public static let memberSeated = EventKind(73)
+  public static let membersRefused = EventKind(74)
+  public static let viewEntered = EventKind(75)
+  public static let viewAwaited = EventKind(76)
+  public static let leaderSuspected = EventKind(77)
+  public static let messageSent = EventKind(78)
+  public static let messageReceived = EventKind(79)
+  public static let messageLost = EventKind(80)
+  public static let messageRefused = EventKind(81)
+  public static let requestReceived = EventKind(82)
+  public static let timerFired = EventKind(83)
+  public static let proposalAccepted = EventKind(84)
+  public static let proposalRefused = EventKind(85)
+  public static let prepared = EventKind(86)
+  public static let decided = EventKind(87)
+  public static let decisionSigned = EventKind(88)
+  public static let executed = EventKind(89)
+  public static let claimsProved = EventKind(90)
+  public static let checkpointReached = EventKind(91)
+  public static let checkpointStable = EventKind(92)
+  public static let transferStarted = EventKind(93)
+  public static let stateInstalled = EventKind(94)
+  public static let stateRestored = EventKind(95)
+  public static let stateDiverged = EventKind(96)
+  public static let mempoolChanged = EventKind(97)
+  public static let faultProved = EventKind(98)
+  public static let evidencePiece = EventKind(99)
+  public static let verdictGiven = EventKind(100)
+  public static let requestSent = EventKind(101)
+  public static let readAsked = EventKind(102)
+  public static let replySent = EventKind(103)
+  public static let askingEnded = EventKind(104)
+  public static let misbehaved = EventKind(105)
+  public static let violationFound = EventKind(106)
+  public static let runJudged = EventKind(107)
+  public static let scenarioRun = EventKind(108)
+  public static let textPiece = EventKind(109)
+}
 
-  public var name: String { layout.name }
-
-  package var layout: Layout {
-    let number = Int(rawValue)
-    return number < Self.firstOfReplicas
-      ? Self.layouts[number] : Self.layoutsOfReplicas[number - Self.firstOfReplicas]
-  }
-
-  /// Whether the event belongs to a PBFT cluster, and not to a network of validators.
-  public var isOfReplicas: Bool { rawValue >= Self.firstOfReplicas }
-
-  private static let firstOfReplicas = 64
-
-  /// Indexed by raw value.
-  private static let layouts: [Layout] = [
-    Layout("SIMULATION_START", value: "validators"),
-    Layout("SIMULATION_END", value: "events"),
-    Layout("EPOCH_START", value: "epoch"),
-    Layout("EPOCH_END", value: "epoch"),
-    Layout("SLOT_START", value: "duration_us"),
-    Layout("SLOT_END", detail: "block_proposed"),
-    Layout("COMMITTEE_SELECTED", value: "epoch", extra: "size"),
-    Layout("COMMITTEE_MEMBER", value: "seat", detail: "profile"),
-    Layout("PROPOSER_ASSIGNED", value: "deadline_us"),
-    Layout("BLOCK_PROPOSED", value: "transactions", detail: "fault"),
-    Layout("BLOCK_RECEIVED_P2P", value: "relayed_by", extra: "hops"),
-    Layout("ATTESTATION_CREATED", value: "delay_us"),
-    Layout("ATTESTATION_RECEIVED_P2P", value: "relayed_by", extra: "hops"),
-    Layout("ATTESTATION_RECEIVED_L1", value: "l1_block"),
-    Layout("L1_SUBMISSION", value: "attestations", detail: "status"),
-    Layout("L1_FINALIZED", value: "l1_block", extra: "attestations"),
-    Layout("NODE_ONLINE"),
-    Layout("NODE_OFFLINE"),
-    Layout("MESSAGE_DROPPED", detail: "message"),
-    Layout("L2_PENDING_BLOCK_PROCESSED", value: "number", extra: "transactions"),
-    Layout("L2_PROVEN_BLOCK_PROCESSED", value: "number"),
-    Layout("L2_FINALIZED_BLOCK", value: "number"),
-    Layout("CALL_REFUSED", value: "l1_block", detail: "rule"),
-    Layout("L1_BLOCK", value: "l1_block", extra: "transactions"),
-    Layout("L1_REORGANISED", value: "l1_block", extra: "depth"),
-    Layout("TX_SUBMITTED", value: "number", detail: "private"),
-    Layout("PROOF_STARTED", value: "block", extra: "running"),
-    Layout("PROOF_FINISHED", value: "block", extra: "running"),
-    Layout("WORLD_STATE_ADVANCED", value: "duration_us"),
-    Layout("BLOCK_PREPARED", value: "duration_us"),
-    Layout("BLOCK_VERIFIED", value: "duration_us", detail: "equal"),
-    Layout("SIGNATURES_COLLECTED", value: "duration_us", extra: "signatures"),
-    Layout("REWARD_PAID", value: "units", detail: "for"),
-    Layout("SLASHED", value: "units", detail: "for"),
-    Layout("EQUIVOCATION_SEEN", value: "relayed_by", extra: "hops"),
-    Layout("PARTITION_CHANGED", value: "largest", extra: "parts"),
-    Layout("PRESENCE_DECLARED", value: "epoch"),
-    Layout("NODE_SYNCED", value: "duration_us", extra: "blocks"),
-    Layout("L1_FEE_PAID", value: "trillionths"),
-    Layout("MESH_LINK", value: "delay_us"),
-    Layout("SIDE_TAKEN", value: "side"),
-    Layout("VALIDATOR_KEY", value: "bytes", detail: "part"),
-    Layout("L2_BLOCK_HASH", value: "bytes", detail: "part"),
-  ]
-
-  /// Indexed by raw value less 64. `Documentation/Studies/Experiments.md` explains the columns.
-  private static let layoutsOfReplicas: [Layout] = [
-    Layout("NETWORK_BEGAN", value: "power_of_one_vote", extra: "window"),
-    Layout("MACHINE_PRESENT", detail: "byzantine"),
-    Layout("MACHINE_STARTED", value: "life"),
-    Layout("MACHINE_DIED", detail: "cause"),
-    Layout("MACHINE_HALTED"),
-    Layout("MACHINE_RESUMED"),
-    Layout("MACHINE_PARTED", value: "part", extra: "parts"),
-    Layout("FAULT_PLANNED", value: "machines", detail: "fault", extra: "begins"),
-    Layout("EPOCH_ENTERED", value: "epoch", extra: "members"),
-    Layout("MEMBER_SEATED", value: "power", extra: "seat"),
-    Layout("MEMBERS_REFUSED"),
-    Layout("VIEW_ENTERED", value: "view"),
-    Layout("VIEW_AWAITED", value: "view"),
-    Layout("LEADER_SUSPECTED", value: "measure", detail: "reason", extra: "view"),
-    Layout("MESSAGE_SENT", value: "digest", detail: "message", extra: "view"),
-    Layout("MESSAGE_RECEIVED", value: "digest", detail: "message", extra: "view"),
-    Layout("MESSAGE_LOST", value: "digest", detail: "message", extra: "view"),
-    Layout("MESSAGE_REFUSED", detail: "reason", extra: "message"),
-    Layout("REQUEST_RECEIVED", value: "number"),
-    Layout("TIMER_FIRED", detail: "timer"),
-    Layout("PROPOSAL_ACCEPTED", value: "digest", extra: "view"),
-    Layout("PROPOSAL_REFUSED", value: "digest", extra: "code"),
-    Layout("PREPARED", value: "digest", extra: "view"),
-    Layout("DECIDED", value: "digest", extra: "view"),
-    Layout("DECISION_SIGNED", value: "seats", extra: "first_seat"),
-    Layout("EXECUTED", value: "digest", extra: "requests"),
-    Layout("CLAIMS_PROVED", value: "difficulty", extra: "claims"),
-    Layout("CHECKPOINT_REACHED", value: "root"),
-    Layout("CHECKPOINT_STABLE", value: "digest"),
-    Layout("TRANSFER_STARTED"),
-    Layout("STATE_INSTALLED", value: "root"),
-    Layout("STATE_RESTORED", value: "root"),
-    Layout("STATE_DIVERGED", value: "root"),
-    Layout("MEMPOOL_CHANGED", value: "requests", extra: "permille"),
-    Layout("FAULT_PROVED", value: "digest", detail: "fault", extra: "view"),
-    Layout("EVIDENCE_PIECE", value: "bytes", detail: "count"),
-    Layout("VERDICT_GIVEN", value: "claim", detail: "right"),
-    Layout("REQUEST_SENT", value: "number", detail: "unawaited", extra: "operations"),
-    Layout("READ_ASKED", value: "since", detail: "read"),
-    Layout("REPLY_SENT", value: "number"),
-    Layout("ASKING_ENDED", detail: "outcome"),
-    Layout("MISBEHAVED", detail: "act"),
-    Layout("VIOLATION_FOUND", value: "at_us", detail: "safety"),
-    Layout("RUN_JUDGED", value: "violations"),
-    Layout("SCENARIO_RUN", detail: "beyond_fault_bound"),
-    Layout("TEXT_PIECE", value: "bytes", detail: "count"),
-  ]
+extension EventCatalogue {
+  /// The kinds of a PBFT cluster. `Documentation/Studies/Experiments.md` explains the columns.
+  public static let replicas = EventCatalogue().adding([
+    .simulationStart: .init("SIMULATION_START", value: "validators"),
+    .simulationEnd: .init("SIMULATION_END", value: "events"),
+    .rewardPaid: .init("REWARD_PAID", value: "units", detail: "for"),
+    .slashed: .init("SLASHED", value: "units", detail: "for"),
+    .networkBegan: .init("NETWORK_BEGAN", value: "power_of_one_vote", extra: "window"),
+    .machinePresent: .init("MACHINE_PRESENT", detail: "byzantine"),
+    .machineStarted: .init("MACHINE_STARTED", value: "life"),
+    .machineDied: .init("MACHINE_DIED", detail: "cause"),
+    .machinePaused: .init("MACHINE_PAUSED"),
+    .machineResumed: .init("MACHINE_RESUMED"),
+    .machineParted: .init("MACHINE_PARTED", value: "part", extra: "parts"),
+    .faultPlanned: .init("FAULT_PLANNED", value: "machines", detail: "fault", extra: "begins"),
+    .epochEntered: .init("EPOCH_ENTERED", value: "epoch", extra: "members"),
+    .memberSeated: .init("MEMBER_SEATED", value: "power", extra: "seat"),
+    .membersRefused: .init("MEMBERS_REFUSED"),
+    .viewEntered: .init("VIEW_ENTERED", value: "view"),
+    .viewAwaited: .init("VIEW_AWAITED", value: "view"),
+    .leaderSuspected: .init("LEADER_SUSPECTED", value: "measure", detail: "reason", extra: "view"),
+    .messageSent: .init("MESSAGE_SENT", value: "digest", detail: "message", extra: "view"),
+    .messageReceived: .init("MESSAGE_RECEIVED", value: "digest", detail: "message", extra: "view"),
+    .messageLost: .init("MESSAGE_LOST", value: "digest", detail: "message", extra: "view"),
+    .messageRefused: .init("MESSAGE_REFUSED", detail: "reason", extra: "message"),
+    .requestReceived: .init("REQUEST_RECEIVED", value: "number"),
+    .timerFired: .init("TIMER_FIRED", detail: "timer"),
+    .proposalAccepted: .init("PROPOSAL_ACCEPTED", value: "digest", extra: "view"),
+    .proposalRefused: .init("PROPOSAL_REFUSED", value: "digest", extra: "code"),
+    .prepared: .init("PREPARED", value: "digest", extra: "view"),
+    .decided: .init("DECIDED", value: "digest", extra: "view"),
+    .decisionSigned: .init("DECISION_SIGNED", value: "seats", extra: "first_seat"),
+    .executed: .init("EXECUTED", value: "digest", extra: "requests"),
+    .claimsProved: .init("CLAIMS_PROVED", value: "difficulty", extra: "claims"),
+    .checkpointReached: .init("CHECKPOINT_REACHED", value: "root"),
+    .checkpointStable: .init("CHECKPOINT_STABLE", value: "digest"),
+    .transferStarted: .init("TRANSFER_STARTED"),
+    .stateInstalled: .init("STATE_INSTALLED", value: "root"),
+    .stateRestored: .init("STATE_RESTORED", value: "root"),
+    .stateDiverged: .init("STATE_DIVERGED", value: "root"),
+    .mempoolChanged: .init("MEMPOOL_CHANGED", value: "requests", extra: "permille"),
+    .faultProved: .init("FAULT_PROVED", value: "digest", detail: "fault", extra: "view"),
+    .evidencePiece: .init("EVIDENCE_PIECE", value: "bytes", detail: "count"),
+    .verdictGiven: .init("VERDICT_GIVEN", value: "claim", detail: "right"),
+    .requestSent: .init("REQUEST_SENT", value: "number", detail: "unawaited", extra: "operations"),
+    .readAsked: .init("READ_ASKED", value: "since", detail: "read"),
+    .replySent: .init("REPLY_SENT", value: "number"),
+    .askingEnded: .init("ASKING_ENDED", detail: "outcome"),
+    .misbehaved: .init("MISBEHAVED", detail: "act"),
+    .violationFound: .init("VIOLATION_FOUND", value: "at_us", detail: "safety"),
+    .runJudged: .init("RUN_JUDGED", value: "violations"),
+    .scenarioRun: .init("SCENARIO_RUN", detail: "beyond_fault_bound"),
+    .textPiece: .init("TEXT_PIECE", value: "bytes", detail: "count"),
+  ])
 }

@@ -27,12 +27,12 @@ final class WorkerSolver: NodeSolver {
 
   var width: Int { pool.width }
 
-  func begin(_ run: SolverRun, report: @escaping @Sendable (HostEvent) -> Void) {
-    guard let claim = run.claim as? Claim else {
-      return report(run.finished(with: Ruling(.rejected(.unavailable("it isn't a claim for Z3")))))
+  func begin(_ job: SolverJob, report: @escaping @Sendable (HostEvent) -> Void) {
+    guard let claim = job.claim as? Claim else {
+      return report(job.finished(with: Ruling(.rejected(.unavailable("it isn't a claim for Z3")))))
     }
-    pool.judge([claim], isOffer: !run.isUrgent) {
-      report(run.finished(with: $0[0].ruling, wasQuick: $0[0].wasQuick(for: claim)))
+    pool.judge([claim], isOffer: !job.isUrgent) {
+      report(job.finished(with: $0[0].ruling, wasQuick: $0[0].wasQuick(for: claim)))
     }
   }
 }

@@ -19,13 +19,13 @@ public final class Gateway<App: ReplicatedApplication>: Sendable {
   private let node: Node<App>
   private let http: ServiceConfiguration
   private let bound = Mutex<Address?>(nil)
-  /// The number of calls for which each machine waits.
+  /// The number of calls for which each address waits.
   private let waiting = Mutex<[UInt64: Int]>([:])
 
   /// The time for which a call waits for replies or for a state. Its client then repeats it.
   private static var patience: Micros { .seconds(5) }
 
-  /// Has no side effects. Each machine may spend `rate` points a second. A call costs 50 points,
+  /// Has no side effects. Each address may spend `rate` points a second. A call costs 50 points,
   /// and one more for each 256 bytes and each 10 µs of work.
   public init(to node: Node<App>, at address: Address, rate: Int = 10_000) {
     self.node = node
@@ -64,19 +64,19 @@ public final class Gateway<App: ReplicatedApplication>: Sendable {
     offer.routes = [
       Service.Route("GET", "/schema") { _ in schema },
       Service.Route("POST", "/rows", bodyLimit: 4_096) { [self] call in
-        try inTurn(call) { try prove(call) }
+        try withinLimit(call) { try prove(call) }
       },
       Service.Route("POST", "/requests", bodyLimit: self.node.status.requestByteLimit) {
         [self] call in
-        try inTurn(call) { try submit(call, through: relay) }
+        try withinLimit(call) { try submit(call, through: relay) }
       },
     ]
     return offer
   }
 
-  /// The members see all clients of a gateway as one machine. This limit keeps a client with
-  /// expensive requests from filling that machine's share.
-  private func inTurn(
+  /// The members see all clients of a gateway as one address. This limit keeps a client with
+  /// expensive requests from filling that address's share.
+  private func withinLimit(
     _ call: HTTPRequest, _ body: () throws -> HTTPResponse
   ) rethrows -> HTTPResponse {
     let count = waiting.withLock { waiting in

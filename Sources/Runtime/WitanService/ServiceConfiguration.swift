@@ -13,9 +13,9 @@ public struct ServiceConfiguration: Sendable {
   /// Further names by which the service may be called, like `node1.example.org`. Addresses always
   /// work.
   public var hosts: [String] = []
-  /// The cost that one machine may cause per second. A call costs 1, 50 or 500.
+  /// The cost that one address may cause per second. A call costs 1, 50 or 500.
   public var rate = 100_000
-  /// The maximum number of connections. Beyond it, the machine with most loses its oldest.
+  /// The maximum number of connections. Beyond it, the address with most loses its oldest.
   public var connections = 256
 
   public init(address: Address = Address(host: "127.0.0.1", port: 8600)) { self.address = address }

@@ -2,6 +2,7 @@ import WitanEvents
 import WitanProgram
 import WitanReport
 import WitanSimulation
+import WitanText
 
 /// What a program adds to the commands that simulate and study runs. They know no application
 /// themselves.
@@ -44,6 +45,8 @@ package struct Laboratory: Sendable {
 package protocol Study: Sendable {
   /// The first is the subject of an experiment that names none.
   var simulators: [any Simulator] { get }
+  /// The kinds of its events, and those of replicas.
+  var events: EventCatalogue { get }
   /// An empty report.
   var report: any EventReport { get }
 
@@ -52,4 +55,10 @@ package protocol Study: Sendable {
 
   /// The name of the value in an event's `detail`, if it has one.
   func meaning(of event: Event) -> String?
+
+  /// The style in which one of its events is printed.
+  func style(of event: Event) -> TextStyle?
+
+  /// The slot that an event ends, and the number of the block that it adds; 0 for none.
+  func progress(of event: Event) -> (slot: UInt64, block: UInt64)
 }

@@ -59,7 +59,7 @@ final class Attacker: @unchecked Sendable {
       guard key != nil else { continue }
       connect(to: member, at: port, from: 0, for: attack.purpose == .bulk ? .votes : .bulk)
     }
-    loop.turnEnded = connections.flush
+    loop.iterationEnded = connections.flush
     if attack.stopsAfter == nil { sendFrames() }
     thread = try SystemThread { [self] in
       loop.run()

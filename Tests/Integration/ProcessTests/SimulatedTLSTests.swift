@@ -16,15 +16,14 @@ struct SimulatedTLSTests {
     private var draw = Draw(seed: 1)
     private(set) var counts = (frames: 0, damaged: 0, failures: 0)
 
-    func carry(
-      _ frame: [UInt8], from sender: (machine: Int, life: UInt32),
-      to receiver: (machine: Int, life: UInt32), isDamaged: Bool
-    ) -> [[UInt8]] {
-      let route = [sender.machine, Int(sender.life), receiver.machine, Int(receiver.life)]
+    func recordRestart(of machine: Int) { pairs = pairs.filter { !$0.key.contains(machine) } }
+
+    func carry(_ frame: [UInt8], from sender: Int, to receiver: Int, isDamaged: Bool) -> [[UInt8]] {
+      let route = [sender, receiver]
       counts.frames += 1
       if isDamaged { counts.damaged += 1 }
       do {
-        let pair = try pairs.removeValue(forKey: route) ?? connect(sender.machine, receiver.machine)
+        let pair = try pairs.removeValue(forKey: route) ?? connect(sender, receiver)
         _ = pair.sender.send(frame)
         let frames = try move(from: pair.sender, to: pair.receiver, flipsBit: isDamaged)
         pairs[route] = pair
@@ -71,7 +70,7 @@ struct SimulatedTLSTests {
   private func run(_ faults: String, over channels: Channels?) throws -> Run {
     let scenario = try Scenario(parsing: "application store\njudge none\n\(faults)")
     var run = try Run(scenario)
-    run.cluster.connections = channels
+    run.cluster.connect(over: channels)
     run.run(until: scenario.limit)
     #expect(run.isSafe && run.isDone)
     return run

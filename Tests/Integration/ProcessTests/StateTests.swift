@@ -121,7 +121,7 @@ extension Processes {
         parameters.window = 16
         // This light load then has the proposals, runs and merges of a heavy one.
         parameters.digestThreshold = 0
-        parameters.runThreshold = 0
+        parameters.deltaThreshold = 0
       }
     }
 

@@ -3,6 +3,7 @@ import Witan
 import WitanDraw
 import WitanEvents
 import WitanRollup
+import WitanRollupEvents
 import WitanTestSupport
 import WitanText
 
@@ -158,7 +159,7 @@ struct RollupRunTests {
       $0.epochs = 10
     }
     let seen = Set((Array(done.log) + Array(alone.log)).map(\.kind))
-    let missing = EventKind.allCases.filter { !$0.isOfReplicas && !seen.contains($0) }
+    let missing = EventCatalogue.rollup.kinds.filter { !$0.isOfReplicas && !seen.contains($0) }
     #expect(missing.isEmpty, "\(missing.map(\.name)) never happened")
   }
 

@@ -3,6 +3,7 @@ import Witan
 import WitanDraw
 import WitanEvents
 import WitanRollup
+import WitanRollupEvents
 import WitanTestSupport
 
 @testable import WitanRollupSimulation

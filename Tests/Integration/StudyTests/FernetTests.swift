@@ -77,7 +77,7 @@ struct FernetTests {
     let silent = try Economy { ($0.revealing, $0.race) = (.probability(0), false) }
     #expect(silent.phases(of: 1) == "proposal bond reveal! settlement!")
     #expect(silent["noRevealSlashes"] == 20 && silent["burnt"] == 20 && silent["issued"] == 0)
-    #expect(silent.run.ledger[.bond] == 0 && silent["failedRunLength"] == 20)
+    #expect(silent.run.ledger[.bond] == 0 && silent["gapLength"] == 20)
     let late = try Economy { ($0.proving, $0.timesteps) = (.probability(0), 12) }
     #expect(late.phases(of: 1) == "proposal bond reveal proof! settlement!")
     #expect(late["noProofSlashes"] == 32 && late.run.height == 0)

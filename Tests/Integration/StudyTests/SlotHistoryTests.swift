@@ -1,5 +1,6 @@
 import Testing
 import WitanEvents
+import WitanRollupEvents
 
 @testable import WitanReport
 @testable import WitanRollupSimulation
@@ -23,9 +24,9 @@ struct SlotHistoryTests {
     let done = try FinishedRun(Self.networks[index])
     var history = SlotHistory()
     history.add(contentsOf: done.log)
-    let runs = done.run.result.failedRuns
-    #expect(history.failedRuns.map { Int($0.value) } == runs.map(\.length))
-    #expect(history.failedRuns.map { Int($0.count) } == runs.map(\.count))
+    let runs = done.run.result.gaps
+    #expect(history.gaps.map { Int($0.value) } == runs.map(\.length))
+    #expect(history.gaps.map { Int($0.count) } == runs.map(\.count))
     #expect(history.slots.count == done.run.metrics.slots)
     #expect(
       history.slots.reduce(0) { $0 + $1.record.available } == done.run.metrics.available.sum)

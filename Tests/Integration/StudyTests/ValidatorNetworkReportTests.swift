@@ -1,6 +1,7 @@
 import Testing
 import Witan
 import WitanPropertyKit
+import WitanRollupEvents
 
 @testable import WitanEvents
 @testable import WitanReport
@@ -97,7 +98,7 @@ struct ValidatorNetworkReportTests {
   }
 
   @Test func `any events result in a complete page`() {
-    let kinds = EventKind.allCases.filter { !$0.isOfReplicas }
+    let kinds = EventCatalogue.rollup.kinds.filter { !$0.isOfReplicas }
     // Without these events there are no slots and no duties.
     let usual: [EventKind] = [
       .simulationStart, .meshLink, .epochStart, .committeeMember, .slotStart, .blockProposed,

@@ -109,7 +109,7 @@ struct MonitoringTests {
         let pause = Micros(draw.integer(in: 1_000...100_000))
         watched.advance(scenario, until: watched.run.cluster.now + pause)
         for machine in 0..<scenario.replicas {
-          let waiting = watched.run.cluster.waitingRequests(at: machine)
+          let waiting = watched.run.cluster.machines[machine].host.waitingRequests
           #expect(watched.monitor.mempools[NodeID(machine)]?.requests ?? 0 == UInt64(waiting))
         }
       }

@@ -104,7 +104,7 @@ struct ClaimApplication {
   @discardableResult
   mutating func respond(to question: Question) -> Response? {
     if let response = host.respond(to: question) { return response }
-    while let run = host.claims.nextRun(), let claim = run.claim as? Claim {
+    while let run = host.claims.nextJob(), let claim = run.claim as? Claim {
       host.claims.finish(run, with: adjudicator.rulings(on: [claim])[0], wasQuick: true)
     }
     return host.claims.nextQuestion().flatMap { host.respond(to: $0) }

@@ -41,6 +41,14 @@ struct RuleTests {
     #expect(Rule.layers.check(repository).count == count)
   }
 
+  @Test func `a guide that names a missing test is found`() {
+    let repository = Repository(
+      SourceFile("Tests/A.swift", "struct OldTests {}"),
+      SourceFile("Sources/Documentation/Operate/Threats.md", "`OldTests`, `GoneTests`"))
+    #expect(
+      Rule.namedChecks.check(repository).map(\.problem) == ["name what has replaced GoneTests"])
+  }
+
   @Test func `a fatal error is found`() {
     let text = "fatalError(\"no\")"
     #expect(findings(.noFatalErrors, text, at: "Sources/Engine/Witan/A.swift").count == 1)

@@ -3,7 +3,7 @@ import Testing
 /// Conventions that neither the compiler nor the formatter checks.
 struct TidyTests {
   @Test(arguments: [
-    Rule.layers, .purity, .noFatalErrors, .noHashOrder, .domainTags, .portable,
+    Rule.layers, .purity, .noFatalErrors, .noHashOrder, .domainTags, .portable, .namedChecks,
   ])
   func `the repository follows the rule`(_ rule: Rule) {
     let findings = rule.check(.real)

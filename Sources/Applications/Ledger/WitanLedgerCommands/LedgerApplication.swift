@@ -36,7 +36,7 @@ package enum LedgerApplication: NodeApplication {
     draft.parameters.epochLength = draft.parameters.checkpointInterval &* 4
     // A transition leads from one certified root to another only if roots depend on nothing but the
     // rows.
-    draft.parameters.runThreshold = .max
+    draft.parameters.deltaThreshold = .max
     draft.parameters.apply(draft.settings)
     let founding = Founding(
       owner: owner, start: SystemClock.timeOfDay, term: term ?? Micros(Economy().term))

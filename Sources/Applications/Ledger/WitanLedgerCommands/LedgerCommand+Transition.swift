@@ -39,7 +39,7 @@ extension LedgerCommand {
     guard transition.after == later.ledger.root else {
       throw Diagnostic(
         "the ledger stores its state in runs, so no transition leads to its certified root",
-        remedy: "create ledgers that need transitions without setting run-threshold")
+        remedy: "create ledgers that need transitions without setting delta-threshold")
     }
     guard earlier.block <= later.block, (try? transition.check(on: chain)) != nil else {
       throw Diagnostic(

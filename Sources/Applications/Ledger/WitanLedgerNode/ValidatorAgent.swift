@@ -51,12 +51,12 @@ public struct ValidatorAgent: NodeAgent {
         submit(Ruling(.undecided(.incomplete)), on: next.claim, as: host.replica.id, at: now)
       }
     }
-    // Validators take turns, because each report costs a fee.
-    let turn = now + .seconds(5) * UInt64(host.replica.id.rawValue % 16)
+    // Validators report one after the other, because each report costs a fee.
+    let due = now + .seconds(5) * UInt64(host.replica.id.rawValue % 16)
     var offences: Set<Offence> = []
     for vote in exchange(&falseVotes, with: [])
     where offences.insert(Offence(vote, under: ledger.economy)).inserted {
-      agent.add(.denounce(vote), at: turn)
+      agent.add(.denounce(vote), at: due)
     }
     return agent.nextRequest(by: signer.publicKey, to: ledger, at: now).map(\.encoded)
   }

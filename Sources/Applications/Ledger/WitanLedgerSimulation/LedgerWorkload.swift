@@ -32,13 +32,13 @@ struct LedgerWorkload: Workload {
   }
 
   func write(_ attempt: UInt8, by client: Int, in run: Run) -> [[UInt8]] {
-    let own = run.cluster.key(of: client)
+    let own = run.cluster.clients[client].signer.publicKey
     let nonce = (try? run.bestLedger?.account(of: own).nonce) ?? 0
     return [LedgerOperation.transfer(to: own, amount: Amount(1), nonce: nonce).encoded]
   }
 
   func publicRows(of client: Int, in run: Run) -> RowRange? {
-    StateKey.account(run.cluster.key(of: client)).row.range
+    StateKey.account(run.cluster.clients[client].signer.publicKey).row.range
   }
 
   func ruling(on claim: any Provable, by judge: ClaimJudge) -> Ruling {

@@ -58,7 +58,9 @@ extension Run {
 
   /// The ledger of the most advanced of some machines.
   func latestLedger(among machines: some Sequence<Int>) -> Ledger? {
-    cluster.mostAdvanced(of: machines).flatMap { Ledger(cluster.machines[$0].host.application) }
+    cluster.machines.mostAdvanced(of: machines).flatMap {
+      Ledger(cluster.machines[$0].host.application)
+    }
   }
 
   mutating func nextCall(of client: Int, to ledger: Ledger) -> ClientCall {
@@ -156,5 +158,5 @@ extension Run {
 
 extension Cluster {
   /// The ledgers by machine; empty for another application.
-  package var ledgers: [Ledger] { applications.compactMap { Ledger($0) } }
+  package var ledgers: [Ledger] { machines.compactMap { Ledger($0.host.application) } }
 }

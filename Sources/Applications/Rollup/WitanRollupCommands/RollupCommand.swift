@@ -4,6 +4,7 @@ import WitanDraw
 import WitanEventFiles
 import WitanEvents
 import WitanProgram
+import WitanRollupEvents
 import WitanRollupSimulation
 import WitanSimulation
 
@@ -38,7 +39,9 @@ package enum RollupCommand {
     if Micros(scenario.latency.sample(.max / 2 + .max / 100)) < scenario.latencyFloor {
       output.note("most links have the --min-latency of \(scenario.latencyFloor), not --latency")
     }
-    let file = try options.events.map { try EventWriter(path: $0, command: options.command) }
+    let file = try options.events.map {
+      try EventWriter(path: $0, of: .rollup, command: options.command)
+    }
     let report = try run(scenario, events: file, output: output)
     report.print(to: output)
     output.record(report.facts.json)

@@ -100,12 +100,12 @@ package struct RollupReport {
             + "\(Human.count(Int(result.pendingTransactions))) pending, "
             + "\(Human.count(Int(result.provenTransactions))) proven"))
     }
-    let gap = result.failedRuns.map(\.length).max()
+    let gap = result.gaps.map(\.length).max()
     facts += [
       Fact("missedSlots", .count(metrics.missedSlots)),
       Fact(
-        "failedRuns",
-        .object(result.failedRuns.map { .init(key: "\($0.length)", value: .count($0.count)) }),
+        "gaps",
+        .object(result.gaps.map { .init(key: "\($0.length)", value: .count($0.count)) }),
         "longest gap", gap.map { "\($0.counted("slot")) without a block" } ?? "none"),
       Fact(
         "attestationsPerBlock", .number(perBlock), "attestations",

@@ -1,6 +1,7 @@
 import Witan
 import WitanEvents
 import WitanLaboratory
+import WitanProgram
 import WitanReport
 import WitanRollupEvents
 import WitanRollupSimulation
@@ -9,6 +10,7 @@ import WitanText
 /// The rollup's simulators and recordings in experiments, reports and the dashboard.
 package struct RollupStudy: Study {
   package let simulators: [any Simulator] = [RollupSimulator(), FernetSimulator()]
+  package var events: EventCatalogue { .rollup }
   package var report: any EventReport { ValidatorNetworkReport() }
 
   package init() {}
@@ -16,6 +18,24 @@ package struct RollupStudy: Study {
   package func printView(_ query: EventsQuery) throws { try query.printValidator() }
 
   package func meaning(of event: Event) -> String? { event.meaning }
+
+  package func style(of event: Event) -> TextStyle? {
+    switch event.kind {
+    case .pendingBlock, .provenBlock, .finalisedBlock, .l1Finalized, .nodeOnline: .good
+    case .nodeOffline, .callRefused, .equivocationSeen, .l1Reorganised: .bad
+    case .l1Submission: event.detail == 0 ? .good : .bad
+    case .messageDropped, .partitionChanged: .doubtful
+    case .epochStart, .slotStart: .strong
+    default: nil
+    }
+  }
+
+  package func progress(of event: Event) -> (slot: UInt64, block: UInt64) {
+    (
+      event.kind == .slotEnd ? event.sequence?.rawValue ?? 0 : 0,
+      event.kind == .pendingBlock ? event.value : 0
+    )
+  }
 }
 
 private struct RollupSimulator: Simulator {

@@ -82,7 +82,7 @@ public struct RollupResult: Sendable {
   public let provenTransactions: UInt64
   public let lastProven: Micros
   /// Runs of slots without a block, by length.
-  public let failedRuns: [(length: Int, count: Int)]
+  public let gaps: [(length: Int, count: Int)]
   public let rewards: UInt64
   public let slashed: UInt64
   /// Fees in trillionths of a token.

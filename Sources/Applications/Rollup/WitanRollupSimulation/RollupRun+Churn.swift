@@ -1,6 +1,7 @@
 import Witan
 import WitanEvents
 import WitanRollup
+import WitanRollupEvents
 
 extension RollupRun {
   /// Records each link once, and the validators that are offline at the beginning.

@@ -1,6 +1,7 @@
 import Witan
 import WitanEvents
 import WitanRollup
+import WitanRollupEvents
 
 /// Proposers that equivocate: both blocks are valid by themselves.
 extension RollupRun {

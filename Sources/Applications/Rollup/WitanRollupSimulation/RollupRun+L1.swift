@@ -1,6 +1,7 @@
 import Witan
 import WitanEvents
 import WitanRollup
+import WitanRollupEvents
 
 extension RollupRun {
   /// Processes L1's blocks and finished proofs up to a time.

@@ -3,6 +3,7 @@ import WitanDraw
 import WitanEvents
 import WitanLedger
 import WitanRollup
+import WitanRollupEvents
 
 /// The provers with their work. The coordinator of an epoch has a session with one of them.
 struct ProverPool: Sendable {
@@ -177,7 +178,7 @@ extension RollupRun {
     return RollupResult(
       tips: tips, pendingTransactions: pending, provenTransactions: proven,
       lastProven: lastProven,
-      failedRuns: runs.sorted { $0.key < $1.key }.map { ($0.key, $0.value) },
+      gaps: runs.sorted { $0.key < $1.key }.map { ($0.key, $0.value) },
       rewards: Amount.tokens(100_000).units - treasury.rewards.units + deposits,
       slashed: treasury.burnt.units, l1Fees: UInt64(clamping: l1.feesPaid), syncTime: syncTime)
   }

@@ -3,6 +3,7 @@ import WitanDraw
 import WitanEvents
 import WitanLedger
 import WitanRollup
+import WitanRollupEvents
 
 /// A slot: a block is prepared, proposed, verified, attested, and sent to L1.
 extension RollupRun {

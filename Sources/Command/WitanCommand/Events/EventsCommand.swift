@@ -4,6 +4,7 @@ import WitanEvents
 import WitanLaboratory
 import WitanProgram
 import WitanRollupCommands
+import WitanRollupEvents
 import WitanText
 
 /// `witan events`: queries on a file of events.
@@ -62,7 +63,7 @@ enum EventsCommand {
     initial.isExport = isExport
     return Command(
       name, .study, summary, options: initial,
-      parameters: EventsOptions.parameters.filter {
+      parameters: EventsOptions.parameters(for: .rollup).filter {
         $0.syntax.isOperand || names.contains($0.syntax.name)
       }, examples: examples.map { Example("witan events run.sqlite \(name)\($0)", $1) }
     ) { options, output in

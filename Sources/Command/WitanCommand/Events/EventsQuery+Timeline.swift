@@ -36,7 +36,7 @@ extension EventsQuery {
   private func show(_ entry: Timeline.Entry) {
     let event = entry.event
     if output.printsJSON {
-      var members = event.json.members
+      var members = study.events.json(of: event).members
       members.append(.init(key: "since_slot_ms", value: .optional(entry.sinceStart, JSON.millis)))
       members.append(.init(key: "attested", value: .optional(entry.attestations, JSON.count)))
       members.append(.init(key: "committee", value: .count(entry.committee)))
@@ -53,7 +53,7 @@ extension EventsQuery {
     var line = output.paint(clock.padded(to: 10, .right), .faint)
     line += "  \(slot.padded(to: 9)) \(output.paint((since ?? "").padded(to: 8, .right), .faint))  "
     line += output.paint(count.padded(to: width, .right), .strong)
-    line += "  \(output.paint(event.kind.name.padded(to: 26), event.style))"
+    line += "  \(output.paint(event.kind.name.padded(to: 26), event.style(in: study)))"
     line +=
       "  \(event.parties.padded(to: 9))  \(output.paint(event.particulars(in: study), .faint))"
     while line.last == " " { line.removeLast() }

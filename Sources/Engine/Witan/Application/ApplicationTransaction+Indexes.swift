@@ -4,17 +4,21 @@ extension ApplicationTransaction {
   /// Call it before the row is changed.
   mutating func updateIndexes(ofRow key: [UInt8], to value: [UInt8]?) throws(Aborted) {
     guard let table = indexedTables.first(where: { key.starts(with: $0.prefix) }) else { return }
-    // The old row, and two entries of each index. If only changed entries were paid, a client could
-    // test its guesses of a private field.
-    try state.meter.charge(rows: 1 + 2 * table.indexes.count)
+    // The old row, and two entries of each index. If the budget, the quota or the times of
+    // checkpoints depended on which entries change, a client could test guesses of a private field.
+    try state.meter.charge()
+    for _ in 0..<2 * table.indexes.count { try state.meter.chargeWrite(bytes: 0) }
     let former = try state.bytes(of: key)
     do {
       let old = try table.entries(ofRow: key, with: former)
       let new = try table.entries(ofRow: key, with: value)
-      for entry in old where !new.contains(entry) { try put(entry, nil, isPaid: true) }
-      for entry in new where !old.contains(entry) {
-        try put(entry, table.entryValue(ofRow: key), isPaid: true)
+      let entryValue = table.entryValue(ofRow: key)
+      func space(of entries: [[UInt8]]) -> Int {
+        entries.reduce(0) { $0 + Meter.space(for: $1.count + entryValue.count) }
       }
+      try changeStorage(freeing: space(of: old), taking: space(of: new))
+      for entry in old where !new.contains(entry) { state.map.put(entry, nil) }
+      for entry in new where !old.contains(entry) { state.map.put(entry, entryValue) }
     } catch { throw state.meter.abort(error) }
   }
 

@@ -117,6 +117,7 @@ public struct ApplicationTransaction<App: ReplicatedApplication> {
     try state.meter.chargeWrite(bytes: bytes.count)
     events.append(event)
     if keepsEvents { encodedEvents.append(bytes) }
+    state.unstoredEvents = (encodedEvents.count, block)
   }
 
   /// Has ``ReplicatedApplication/wake(_:in:)`` called in the first later block at or after a time.
@@ -176,8 +177,8 @@ public struct ApplicationTransaction<App: ReplicatedApplication> {
     return bytes
   }
 
-  mutating func put(_ key: [UInt8], _ value: [UInt8]?, isPaid: Bool = false) throws(Aborted) {
-    try state.meter.chargeWrite(rows: isPaid ? 0 : 1, bytes: key.count + (value?.count ?? 0))
+  mutating func put(_ key: [UInt8], _ value: [UInt8]?) throws(Aborted) {
+    try state.meter.chargeWrite(bytes: key.count + (value?.count ?? 0))
     if storageQuota() > 0 {
       try changeStorage(
         from: state.bytes(of: key).map { key.count + $0.count },
@@ -194,12 +195,14 @@ public struct ApplicationTransaction<App: ReplicatedApplication> {
   /// Counts a row or an alarm against the storage quota, if there is one. Its size is nil while it
   /// is absent.
   mutating func changeStorage(from old: Int?, to new: Int?) throws(Aborted) {
+    try changeStorage(freeing: old.map(Meter.space) ?? 0, taking: new.map(Meter.space) ?? 0)
+  }
+
+  mutating func changeStorage(freeing freed: Int, taking taken: Int) throws(Aborted) {
     let quota = storageQuota()
-    let freed = UInt64(old.map(Meter.space) ?? 0)
-    let taken = UInt64(new.map(Meter.space) ?? 0)
     guard quota > 0, freed != taken else { return }
     let before: UInt64 = state.map.record(ReservedKey.size()) ?? 0
-    let after = before - min(before, freed) + taken
+    let after = before - min(before, UInt64(freed)) + UInt64(taken)
     if isCommand, after > max(before, quota) { throw state.meter.abort(.overQuota) }
     state.map.put(ReservedKey.size(), after.encoded)
   }
@@ -216,6 +219,7 @@ public struct ApplicationTransaction<App: ReplicatedApplication> {
       state.map.endTransaction(keeping: false)
       events.removeSubrange(counts.0...)
       encodedEvents.removeSubrange(counts.1...)
+      state.unstoredEvents.count = counts.1
       alarms.removeSubrange(counts.2...)
       hasPrivateChanges = counts.3
       throw error

@@ -35,8 +35,8 @@ final class Meter {
     if cost > budget { throw abort(.overBudget) }
   }
 
-  func chargeWrite(rows: Int = 1, bytes: Int) throws(Aborted) {
-    try charge(rows: rows, bytes: bytes)
+  func chargeWrite(bytes: Int) throws(Aborted) {
+    try charge(bytes: bytes)
     changedBytes += Self.space(for: bytes)
   }
 

@@ -44,6 +44,9 @@ public protocol AdmissionPolicy: ReplicatedApplication {
 
   /// Whether a request may be in a block at all. If the result depends on the state, replicas may
   /// refuse the block of a correct leader, which costs a view change.
+  ///
+  /// A refusal hits all calls that share the request. To refuse single commands, throw in `apply`,
+  /// or turn ``ApplicationSettings/sharesRequests`` off.
   func admits(_ request: Request, in state: Snapshot) throws -> Bool
 
   /// Whether replicas may vote for a block. Called before `admits`, so that an oversized block is
@@ -66,7 +69,8 @@ public protocol BlockPolicy: ReplicatedApplication {
   mutating func begin(_ block: BlockInput, in tx: inout Transaction) throws
 
   /// Runs before each request. The changes stay even if its commands fail. A throw refuses the
-  /// request. It shares the request's budget.
+  /// request. It shares the request's budget. A request may also carry reads, and has no
+  /// ``Request/commands`` if it carries nothing else.
   ///
   /// A shared request may end early, and its other calls then come again in the next one. To charge
   /// for each command, turn ``ApplicationSettings/sharesRequests`` off.

@@ -44,7 +44,8 @@ extension ReplicatedApplication {
 
   /// Otherwise a table with a wrong name or access would seem to be empty.
   private static func requireTable(of range: RowRange) throws(Aborted) {
-    let (tables, prefix) = (settings.tables, range.tablePrefix)
+    let tables = settings.tables
+    let prefix = range.tablePrefix
     guard tables.isEmpty || tables.contains(where: { $0.prefix == prefix }) else {
       throw .noTable(name: range.table)
     }

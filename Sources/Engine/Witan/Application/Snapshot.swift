@@ -7,6 +7,8 @@ public struct Snapshot {
   public internal(set) var map: StateMap
   /// Shared by all copies.
   let meter: Meter
+  /// The events of the present request so far. They are stored at its end.
+  var unstoredEvents: (count: Int, block: SequenceNumber) = (0, 0)
 
   public init(_ map: StateMap) { self.init(map, budget: .max) }
 
@@ -54,8 +56,11 @@ public struct Snapshot {
   public var eventCursor: EventCursor {
     get throws {
       try meter.charge()
-      return try bytes(of: ReservedKey.totals()).flatMap { try? Totals(decoding: $0) }?.latest
-        ?? .start
+      let totals = try bytes(of: ReservedKey.totals()).flatMap { try? Totals(decoding: $0) }
+      let stored = totals?.latest ?? .start
+      guard unstoredEvents.count > 0 else { return stored }
+      return EventCursor(
+        number: stored.number + UInt64(unstoredEvents.count), block: unstoredEvents.block)
     }
   }
 

@@ -4,12 +4,13 @@
 ///   .offer, .validate ─▶ rulings(on:for:) ── all known ─▶ the response
 ///            ▲                 │ some unknown
 ///            │                 ▼
-///      nextQuestion ◀─ finish ◀─ the node's solver ◀─ nextRun
+///      nextQuestion ◀─ finish ◀─ the node's solver ◀─ nextJob
 /// ```
 ///
-/// Blocks come before offered requests, because a vote waits for them. The senders of offers take
-/// turns by the time that their claims have taken, and each sender's requests with one claim each.
-/// So a flood under any number of keys gets no more of the solver than another machine that has
+/// Blocks come before offered requests, because a vote waits for them. The senders of offers share
+/// the solver by the time that their claims have taken. A sender's requests get one claim each in
+/// rotation.
+/// So a flood under any number of keys gets no more of the solver than another address that has
 /// claims.
 struct ClaimScheduler: Sendable {
   private typealias Item = (claim: any Provable, digest: Digest)
@@ -21,7 +22,7 @@ struct ClaimScheduler: Sendable {
     let sender: Sender?
     /// The rulings so far. Unlike the caches, they include those that depend on the moment.
     var rulings = Rulings()
-    /// The claims without a ruling, and those of them that no run has begun with.
+    /// The claims without a ruling, and those of them that no job has begun with.
     var open: Set<Digest> = []
     var unstarted: ArraySlice<Item> = []
     var ticket: FairQueue<Sender?, Digest>.Ticket?
@@ -30,10 +31,10 @@ struct ClaimScheduler: Sendable {
   static let cacheLimit = 16_384
   private static let spareLimit = 1_024
 
-  /// The maximum number of runs in progress.
+  /// The maximum number of jobs in progress.
   var width = 1
   private(set) var running = 0
-  /// The reason why the last run found no solver.
+  /// The reason why the last job found no solver.
   private(set) var problem: String?
 
   /// The rulings that this solver would reach again.
@@ -81,14 +82,14 @@ struct ClaimScheduler: Sendable {
     return nil
   }
 
-  /// Lets an offer's next claim wait for its turn.
+  /// Lets an offer's next claim wait in its sender's queue.
   private mutating func queue(_ entry: inout Waiting) {
     guard let request = entry.question.offered else { return }
     if let earlier = entry.ticket { offers.remove(earlier) }
     entry.ticket = offers.append(request.digest, of: entry.sender)
   }
 
-  /// Drops the questions about these requests or blocks. Runs in progress still fill the caches.
+  /// Drops the questions about these requests or blocks. Jobs in progress still fill the caches.
   mutating func withdraw(_ subjects: [Digest]) {
     guard !waiting.isEmpty else { return }
     for subject in subjects {
@@ -108,23 +109,23 @@ struct ClaimScheduler: Sendable {
     return nil
   }
 
-  // MARK: Runs
+  // MARK: Jobs
 
-  mutating func nextRun() -> SolverRun? {
-    while running < width, let run = takeRun() {
+  mutating func nextJob() -> SolverJob? {
+    while running < width, let job = takeJob() {
       // The claim may have been judged for another question while it waited.
-      guard let ruling = cached(run.digest, isUrgent: run.isUrgent) else {
+      guard let ruling = cached(job.digest, isUrgent: job.isUrgent) else {
         running += 1
-        return run
+        return job
       }
-      record(ruling, of: run)
+      record(ruling, of: job)
     }
     return nil
   }
 
-  private mutating func takeRun() -> SolverRun? {
-    func run(_ item: Item, for subject: Digest?, isUrgent: Bool = false) -> SolverRun {
-      SolverRun(
+  private mutating func takeJob() -> SolverJob? {
+    func job(_ item: Item, for subject: Digest?, isUrgent: Bool = false) -> SolverJob {
+      SolverJob(
         claim: item.claim, isUrgent: isUrgent, digest: item.digest,
         subject: subject,
         sender: subject.flatMap { waiting[$0]?.sender }
@@ -132,30 +133,30 @@ struct ClaimScheduler: Sendable {
     }
     while let block = blocks.first {
       if let item = waiting[block]?.unstarted.popFirst() {
-        return run(item, for: block, isUrgent: true)
+        return job(item, for: block, isUrgent: true)
       }
       blocks.removeFirst()
     }
     while let request = offers.next() {
-      if let item = waiting[request]?.unstarted.popFirst() { return run(item, for: request) }
+      if let item = waiting[request]?.unstarted.popFirst() { return job(item, for: request) }
     }
-    return spare.popFirst().map { run($0, for: nil) }
+    return spare.popFirst().map { job($0, for: nil) }
   }
 
   mutating func finish(
-    _ run: SolverRun, with ruling: Ruling, wasQuick: Bool, after time: Micros = 0
+    _ job: SolverJob, with ruling: Ruling, wasQuick: Bool, after time: Micros = 0
   ) {
     running = max(0, running - 1)
-    if ruling.isReproducible { known.add(ruling, for: run.digest) }
+    if ruling.isReproducible { known.add(ruling, for: job.digest) }
     if case .rejected(.unavailable(let reason)) = ruling.outcome {
       problem = problem ?? reason
     } else {
       problem = nil
       // A deposit pays for one attempt, so an offer that exceeded a limit isn't judged again.
-      if wasQuick || !run.isUrgent { quick.add(ruling, for: run.digest) }
+      if wasQuick || !job.isUrgent { quick.add(ruling, for: job.digest) }
     }
-    record(ruling, of: run)
-    if let sender = run.sender {
+    record(ruling, of: job)
+    if let sender = job.sender {
       offers.charge(Int(min(time, .minutes(1)).rawValue / 1_000), to: sender)
     }
   }
@@ -164,13 +165,13 @@ struct ClaimScheduler: Sendable {
     isUrgent ? known[digest] : quick[digest]
   }
 
-  private mutating func record(_ ruling: Ruling, of run: SolverRun) {
-    guard let subject = run.subject, var entry = waiting.removeValue(forKey: subject) else {
+  private mutating func record(_ ruling: Ruling, of job: SolverJob) {
+    guard let subject = job.subject, var entry = waiting.removeValue(forKey: subject) else {
       return
     }
     defer { waiting[subject] = entry }
-    entry.rulings.add(ruling, for: run.digest)
-    let wasOpen = entry.open.remove(run.digest) != nil
+    entry.rulings.add(ruling, for: job.digest)
+    let wasOpen = entry.open.remove(job.digest) != nil
     if entry.open.isEmpty {
       if wasOpen { complete.append(subject) }
     } else {

@@ -10,7 +10,7 @@ struct CallQueue: Sendable {
     let timeout: Micros?
   }
 
-  /// Cancelled calls stay here until it is their turn.
+  /// Cancelled calls stay here until they reach the front.
   private var waiting: ArraySlice<Call> = []
   /// The calls of the present request.
   private var sent: [Call] = []
@@ -78,6 +78,15 @@ struct CallQueue: Sendable {
     }
     return sent.count > 1
       ? [Request.separateCalls] + sent.map { $0.operations[0] } : sent.first?.operations
+  }
+
+  /// Takes back a shared request that was never sent, so that its calls are packed anew. Returns
+  /// false if it has only one call.
+  mutating func unpack() -> Bool {
+    guard sent.count > 1 else { return false }
+    waiting = exchange(&sent, with: [])[...] + waiting
+    bytesInFlight = 0
+    return true
   }
 
   /// Ends the present request, and returns its open calls with their results: none if it has no

@@ -359,8 +359,10 @@ public struct ClientEngine: Sendable {
     let bytes = try? result.get().bytes
     var parts: [(tag: UInt64, results: ArraySlice<CallResult>)] = []
     if sessionTag == Self.requestTag {
-      parts = requests.finish(reply: bytes, wasRepeated: deliveries.wasRepeated, at: now.uptime)
-      deliveries = Deliveries()
+      let wasRepeated = exchange(&deliveries, with: Deliveries()).wasRepeated
+      // The session has learned of a lower limit since the calls were packed.
+      if case .failure(.notSent(.tooLarge)) = result, requests.unpack() { return }
+      parts = requests.finish(reply: bytes, wasRepeated: wasRepeated, at: now.uptime)
     } else if sessionTag == Self.rowsTag {
       parts = rows.finish(reply: bytes, at: now.uptime)
     } else if let tag = queries.removeValue(forKey: sessionTag) {

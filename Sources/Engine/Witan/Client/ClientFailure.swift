@@ -12,7 +12,7 @@ public enum ClientFailure: Error, Hashable, Sendable, CustomStringConvertible {
   case forbidden
   /// It is unknown whether the request was executed.
   case unknown
-  /// Members refused the request until its time ran out, because its machine sends more than its
+  /// Members refused the request until its time ran out, because its address sends more than its
   /// share. As with ``unknown``, another member may have accepted it.
   case busy
   /// Another client used the same key at the same time. As with ``unknown``, the request may have

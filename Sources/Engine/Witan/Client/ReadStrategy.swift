@@ -4,7 +4,7 @@
 /// read             first attempt       if it fails     if that fails too, after a pause
 /// ---------------  ------------------  --------------  ---------------------------------
 /// the latest row   shared fast read    in a request    from the beginning
-/// ... if large     shared fast read    in a request    certified after the request, then fast
+/// ... if refused   shared fast read    in a request    certified after the request, then fast
 /// anything latest  three fast reads    a barrier       certified after the barrier, then fast
 /// proved, events   certified read                      from the beginning
 /// governance       fast read                           from the beginning
@@ -63,7 +63,7 @@ struct ReadStrategy: Sendable {
   /// Whether the result of the present attempt ends the read. Otherwise the read pauses.
   mutating func accept(_ outcome: CallOutcome) -> Bool {
     switch exchange(&attempt, with: .pause) {
-    case .inRequest where outcome.results == [.aborted(.tooLarge)], .barrier:
+    case .inRequest where Self.isWithoutRow(outcome), .barrier:
       least = outcome.block
       return false
     case .fast where isProved && outcome.block > 0: return false
@@ -73,6 +73,15 @@ struct ReadStrategy: Sendable {
       let end: BatchEnd = try? outcome.value(or: Never.self)
     else { return true }
     return end.cursor > cursor
+  }
+
+  /// Whether the row was too large for a request, or the application refused the whole request, for
+  /// example because the key can't pay a fee. Its block can still serve as a barrier.
+  private static func isWithoutRow(_ outcome: CallOutcome) -> Bool {
+    switch outcome.results.first {
+    case .aborted(.tooLarge), .failure: true
+    default: false
+    }
   }
 
   /// The part of an ``EventBatch`` that doesn't depend on the application.

@@ -125,10 +125,10 @@ public struct Governance: Hashable, Codable, Sendable {
     return learners.filter { new in followers.contains { $0.id == new.id && $0.key != new.key } }
   }
 
-  /// Whether a key may send directives.
-  func isInOffice(_ key: PublicKey) -> Bool {
-    administrators.contains(key) || (members.members + nextMembers).contains { $0.key == key }
-  }
+  /// The keys that may send directives.
+  package var officers: [PublicKey] { administrators + (members.members + nextMembers).map(\.key) }
+
+  func isInOffice(_ key: PublicKey) -> Bool { officers.contains(key) }
 
   // MARK: Steps
 

@@ -9,7 +9,7 @@ package struct AdmissionLimits: Hashable, Sendable {
   /// Its calls that have waited this long are refused, too. A sudden overload can bring many
   /// seconds of work before the first call is late, and their callers wouldn't wait for it.
   package static let longestWait = longWait * 2
-  /// A sender that has had no turn loses its calls only after this many blocks of late calls. So a
+  /// A sender that hasn't been served loses its calls only after this many blocks of late calls. So a
   /// few flooders can't displace it, however long their blocks take.
   static let lateBlocks = 8
   /// The execution for which a leader proposes work in advance, beyond the time of an agreement.
@@ -90,8 +90,8 @@ package struct AdmissionLimits: Hashable, Sendable {
   static let queries = (count: 4_096, bytes: 4 << 20)
   /// The queries in progress. Each answer may have a large proof.
   static let openQueries = 16
-  /// Those of one machine: enough to keep two threads busy. Others wait for them.
-  static let openQueriesOfMachine = 4
+  /// Those of one address: enough to keep two threads busy. Others wait for them.
+  static let openQueriesOfAddress = 4
 
   /// The senders whose traffic is counted: several times the usual number of connections.
   static let countedSenders = 8_192

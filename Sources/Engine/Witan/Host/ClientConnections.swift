@@ -7,9 +7,9 @@ struct ClientConnections {
   private typealias Queue = FairQueue<UInt64, (request: Digest, connection: UInt64)>
 
   /// The open connections, with their unanswered requests.
-  private var open: [UInt64: (machine: UInt64, tickets: [Digest: Queue.Ticket])] = [:]
+  private var open: [UInt64: (address: UInt64, tickets: [Digest: Queue.Ticket])] = [:]
   private var waiting: [Digest: Set<UInt64>] = [:]
-  /// By machine. If they are too many, the oldest is forgotten: its caller may have left.
+  /// By address. If they are too many, the oldest is forgotten: its caller may have left.
   private var unanswered = Queue()
 
   var count: Int { open.count }
@@ -19,20 +19,20 @@ struct ClientConnections {
     if !isOpen(connection) { open[connection] = (connection, [:]) }
   }
 
-  mutating func open(_ connection: UInt64, on machine: UInt64) {
-    open[connection, default: (machine, [:])].machine = machine
+  mutating func open(_ connection: UInt64, on address: UInt64) {
+    open[connection, default: (address, [:])].address = address
   }
 
   func isOpen(_ connection: UInt64) -> Bool { open[connection] != nil }
 
-  func machine(of connection: UInt64) -> UInt64 { open[connection]?.machine ?? connection }
+  func address(of connection: UInt64) -> UInt64 { open[connection]?.address ?? connection }
 
   /// Does nothing if the connection has ended while its frame was checked.
   mutating func add(_ request: Digest, from connection: UInt64) {
     guard isOpen(connection) else { return }
     forget(request, of: connection)
     waiting[request, default: []].insert(connection)
-    let ticket = unanswered.append((request, connection), of: machine(of: connection))
+    let ticket = unanswered.append((request, connection), of: address(of: connection))
     open[connection]?.tickets[request] = ticket
     if let old = unanswered.evict(beyond: AdmissionLimits.requests, oldest: true) {
       forget(old.request, of: old.connection)

@@ -41,7 +41,7 @@ extension Engine {
     else { return false }
     // Under load, the leader chooses: only it knows how long its saves take.
     if let uncertified, replica.isLeader, stateJobs.job == .none,
-      now.uptime >= max(uncertified.first + delay, stateJobs.schedule.restedAt)
+      now.uptime >= max(uncertified.first + delay, stateJobs.schedule.dueAt)
     {
       return true
     }

@@ -13,7 +13,7 @@ extension Engine {
     switch source {
     case .client(let connection):
       connections.open(connection)
-      sender = .machine(connections.machine(of: connection))
+      sender = .address(connections.address(of: connection))
     case .replica(let id): sender = .replica(id)
     }
     statistics.recordFrame(of: frame.count, from: sender, at: now.uptime)
@@ -21,7 +21,7 @@ extension Engine {
     let limits = AdmissionLimits(members: replica.members.count, parameters: replica.parameters)
     for lost in inbox.add(frame, from: source, of: sender, among: replica.members, within: limits) {
       statistics.droppedFrames += 1
-      if case .requests(.machine) = lost.lane { statistics.requests.dropped += 1 }
+      if case .requests(.address) = lost.lane { statistics.requests.dropped += 1 }
       if case .queries = lost.lane { statistics.queries.dropped += 1 }
     }
   }

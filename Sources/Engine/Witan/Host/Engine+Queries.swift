@@ -3,12 +3,12 @@ extension Engine {
   mutating func receive(_ query: Query, from connection: UInt64) {
     guard connections.isOpen(connection) else { return }
     let entry = Queries.Entry(
-      query: query, connection: connection, machine: connections.machine(of: connection),
+      query: query, connection: connection, address: connections.address(of: connection),
       arrival: now.uptime)
     for refused in queries.add(entry) { refuse(refused.query, .busy, on: refused.connection) }
   }
 
-  /// Begins the queries whose turn has come. Those of closed connections are dropped.
+  /// Begins the queries that are next. Those of closed connections are dropped.
   mutating func beginQueries() {
     while let entry = queries.next() {
       if connections.isOpen(entry.connection) { begin(entry) }
@@ -58,7 +58,7 @@ extension Engine {
 
   /// Whether the executed state may answer a fast read.
   ///
-  /// It must not be older than what this replica may have executed in an earlier run, because
+  /// It must not be older than what this replica may have executed before a restart, because
   /// clients may have its replies to those blocks. Nor may it be older than the stable checkpoint,
   /// which a new member may not have fetched yet. If the epoch may have ended with it, other
   /// members may have written since.
@@ -111,7 +111,7 @@ extension Engine {
     guard let (entry, basis) = queries.close(ticket, cost: result.cost) else {
       return report(.unexpectedAnswer)
     }
-    statistics[.machine(entry.machine)].cost &+= UInt64(result.cost)
+    statistics[.address(entry.address)].cost &+= UInt64(result.cost)
     var outcome = result.outcome
     if !replica.execution.isTrusted {
       // The state was found to be damaged after the question was asked.

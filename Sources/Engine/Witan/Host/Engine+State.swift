@@ -53,7 +53,7 @@ extension Engine {
     }
     let members = sessions.governance.members
     sessions.flush()
-    sessions.state.freeze(as: header.height.rawValue, runThreshold: Int(execution.runThreshold))
+    sessions.state.freeze(as: header.height.rawValue, deltaThreshold: Int(execution.deltaThreshold))
     stateJobs.save(
       UnsavedCheckpoint(
         header: header, maps: [application, sessions.state], members: members,

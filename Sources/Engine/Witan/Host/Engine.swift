@@ -20,7 +20,7 @@ package struct Engine: Sendable {
   package enum Output: Sendable {
     case record(Journal.Record)
     case message(Message, to: ReplicaID?)
-    /// The first step of each run.
+    /// The first step after each start.
     case restart
     /// The replica has taken a position.
     indirect case adopted(Position)
@@ -69,7 +69,7 @@ package struct Engine: Sendable {
   var refusals: (bodies: [ReplyBody], sequence: SequenceNumber) = ([], 0)
   /// The limits of the next block.
   private var room = (count: 0, bytes: 0)
-  /// The last sequence that is known to have been executed, also before this run or before the
+  /// The last sequence that is known to have been executed, also before this start or before the
   /// state was replaced. Clients may have received replies up to there.
   var executedBefore: SequenceNumber
   let doubtful: DoubtfulBlocks
@@ -115,7 +115,7 @@ package struct Engine: Sendable {
     offerParameters = replica.parameters
     mempool = Mempool(under: replica.parameters)
     self.now = now
-    // The records of the last run may not have reached the disk.
+    // The records of the last process may not have reached the disk.
     gate = Gate(
       JournalWriter(records, window: replica.parameters.window),
       initial: records.isEmpty ? replica.progress : Gate.Progress())
@@ -255,12 +255,12 @@ package struct Engine: Sendable {
     case .message(let message): receive(message)
     case .request(let request, let connection):
       if let connection { connections.open(connection) }
-      let sender = connection.map { Sender.machine(connections.machine(of: $0)) }
+      let sender = connection.map { Sender.address(connections.address(of: $0)) }
       receive(request.value, over: connection, from: sender)
     case .query(let query, let connection):
       connections.open(connection)
       receive(query.value, from: connection)
-    case .clientJoined(let connection, let machine): connections.open(connection, on: machine)
+    case .clientJoined(let connection, let address): connections.open(connection, on: address)
     case .clientLeft(let connection): connections.remove(connection)
     case .diskFull: disk.recordFull()
     case .solved: break

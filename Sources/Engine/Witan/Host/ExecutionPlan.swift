@@ -17,7 +17,7 @@ public struct Execution: Sendable {
   /// Nil unless a ``NetworkChange`` or ``Succession`` has taken effect before this block.
   package var terms: Terms?
   var budgets = (request: Parameters().requestBudget, block: Parameters().blockBudget)
-  var runThreshold = Parameters().runThreshold
+  var deltaThreshold = Parameters().deltaThreshold
 
   /// A class, so that executions stay small.
   package final class Terms: Sendable {
@@ -102,7 +102,7 @@ struct ExecutionPlan: Sendable {
       awaited: sessions.governance.awaited.map(\.id),
       terms: isNew ? Execution.Terms(sessions.governance) : nil,
       budgets: (parameters.requestBudget, parameters.blockBudget),
-      runThreshold: parameters.runThreshold)
+      deltaThreshold: parameters.deltaThreshold)
   }
 
   /// Records the application's results in the sessions, executes directives, and returns the

@@ -6,9 +6,9 @@ public enum FrameSource: Hashable, Sendable {
 }
 
 /// A party that gets its own share of a host. Keys and connections cost nothing, so all clients on
-/// one machine are one sender.
+/// one address are one sender.
 public enum Sender: Hashable, Comparable, Sendable {
   case replica(ReplicaID)
-  /// The number by which the node identifies a machine: see ``HostEvent/clientJoined(_:machine:)``.
-  case machine(UInt64)
+  /// An address of clients, as the node numbers it: see ``HostEvent/clientJoined(_:address:)``.
+  case address(UInt64)
 }

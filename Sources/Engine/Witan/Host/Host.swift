@@ -66,7 +66,7 @@ public struct Host: Sendable {
   /// then fetches the state, and votes only when it can't contradict an earlier vote (see
   /// ``Rejoining``).
   ///
-  /// `nonce` must differ in each run of a replica. Pass a random number; the default is the time of
+  /// `nonce` must differ at each start of a replica. Pass a random number; the default is the time of
   /// day.
   public init(
     genesis: Genesis, from checkpoint: TrustedCheckpoint? = nil, identity: ReplicaID,
@@ -145,14 +145,6 @@ public struct Host: Sendable {
   public var waitingRequests: Int { engine.mempool.count }
   package func oldestWaitingRequests(_ count: Int) -> [Request] { engine.mempool.oldest(count) }
 
-  /// The replica that has forwarded a waiting request, while the request may still be declined.
-  package func forwarder(ofUnadmitted request: Request) -> ReplicaID? {
-    guard !engine.mempool.isAdmitted(request.digest),
-      case .replica(let sender)? = engine.mempool.sender(of: request.digest)
-    else { return nil }
-    return sender
-  }
-
   /// The application's state at a checkpoint, while the host keeps it. Its reads may throw once
   /// later checkpoints have replaced it.
   public func state(at sequence: SequenceNumber) -> StateMap? {
@@ -227,9 +219,9 @@ public struct Host: Sendable {
   /// Handles an event. Call ``next()`` for the resulting actions.
   public mutating func handle(_ event: consuming HostEvent, at now: Moment) {
     engine.emptyBlocks.deadline = hosted.deadline
-    if case .solved(let run, let ruling, let wasQuick) = event {
-      let time = now.uptime - run.began
-      hosted.claims.finish(run, with: ruling, wasQuick: wasQuick, after: time)
+    if case .solved(let job, let ruling, let wasQuick) = event {
+      let time = now.uptime - job.began
+      hosted.claims.finish(job, with: ruling, wasQuick: wasQuick, after: time)
     }
     engine.handle(consume event, at: now)
   }
@@ -256,9 +248,9 @@ public struct Host: Sendable {
   private mutating func nextForApplication() -> Engine.Step? {
     if let question = hosted.nextPostponed() { return .act(.ask(question)) }
     guard !hosted.claims.isIdle else { return nil }
-    if var run = hosted.claims.nextRun() {
-      run.began = engine.now.uptime
-      return .act(.solve(run))
+    if var job = hosted.claims.nextJob() {
+      job.began = engine.now.uptime
+      return .act(.solve(job))
     }
     return hosted.claims.nextQuestion().map { .act(.ask($0)) }
   }
@@ -327,7 +319,7 @@ public struct Host: Sendable {
       guard engine.lastApplied == execution.sequence else { return }
       guard
         let (state, members) = hosted.freeze(
-          asksForMembers: execution.asksForMembers, runThreshold: execution.runThreshold)
+          asksForMembers: execution.asksForMembers, deltaThreshold: execution.deltaThreshold)
       else {
         return engine.recordDamage()
       }

@@ -27,7 +27,7 @@ public enum HostAction: Sendable {
   /// Answer a client's query, on any thread, and report the resulting event.
   indirect case query(QueryJob)
   /// Have the solver judge a claim, and report the run's event.
-  indirect case solve(SolverRun)
+  indirect case solve(SolverJob)
   /// Answer a question with ``Host/respond(to:)``, now or later, and report `.response`.
   case ask(Question)
   /// An event for monitoring and slashing.
@@ -38,9 +38,9 @@ public enum HostAction: Sendable {
 public enum HostEvent: Sendable {
   /// A frame arrived from this replica or client, as authenticated by its connection.
   case frame([UInt8], from: FrameSource)
-  /// A client has connected from the machine with this number, such as its IPv4 address. Without
-  /// this event, each connection counts as a machine, and gets a share of its own.
-  case clientJoined(UInt64, machine: UInt64)
+  /// A client has connected from this address: an IPv4 address, or any other number. Without
+  /// this event, each connection counts as an address, and gets a share of its own.
+  case clientJoined(UInt64, address: UInt64)
   /// A client's connection has ended.
   case clientLeft(UInt64)
   /// The result of a check.
@@ -65,7 +65,7 @@ public enum HostEvent: Sendable {
   /// The result of a `.read` action.
   indirect case read(PageRequest)
   /// The result of a `.solve` action.
-  indirect case solved(SolverRun, Ruling, wasQuick: Bool)
+  indirect case solved(SolverJob, Ruling, wasQuick: Bool)
   /// The response to an `.ask` action.
   case response(Response)
 }

@@ -31,7 +31,7 @@ package struct HostedApplication: Sendable {
   /// solver. `sender` returns the sender that pays for a request, and `isEndorsed` whether a
   /// quorum has proved it.
   package mutating func respond(
-    to question: Question, sender: (Request) -> Sender = { _ in .machine(0) },
+    to question: Question, sender: (Request) -> Sender = { _ in .address(0) },
     isEndorsed: (Request) -> Bool = { _ in false }
   ) -> Response? {
     let failures = failures
@@ -173,12 +173,12 @@ package struct HostedApplication: Sendable {
 
   /// The present state as that of a checkpoint, with the members that the application names. Nil if
   /// the state can't be read.
-  mutating func freeze(asksForMembers: Bool, runThreshold: UInt32 = .max) -> (
+  mutating func freeze(asksForMembers: Bool, deltaThreshold: UInt32 = .max) -> (
     state: StateMap, nextMembers: [Member]?
   )? {
     let failures = failures
     let members = asksForMembers ? latest.nextMembers : nil
-    latest.state.freeze(as: executed.rawValue, runThreshold: Int(runThreshold))
+    latest.state.freeze(as: executed.rawValue, deltaThreshold: Int(deltaThreshold))
     return self.failures == failures ? (latest.state, members) : nil
   }
 

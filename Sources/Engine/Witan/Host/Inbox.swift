@@ -6,7 +6,7 @@
 ///   requests, queries, and what members pass on ──▶ FairQueue ─┘
 /// ```
 ///
-/// Frames aren't decoded before their turn, which would be free work for a flood. The two queues
+/// Frames aren't decoded while they wait, which would be free work for a flood. The two queues
 /// have their own room, in memory and on the threads, so that neither holds up the other. Threads
 /// work in order of arrival, and therefore get only a few milliseconds of work in advance.
 struct Inbox: Sendable {

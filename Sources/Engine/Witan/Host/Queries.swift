@@ -1,9 +1,9 @@
-/// The pending queries: bounded, and fair between machines by the cost of their answers (F46).
+/// The pending queries: bounded, and fair between addresses by the cost of their answers (F46).
 struct Queries: Sendable {
   struct Entry: Sendable {
     let query: Query
     let connection: UInt64
-    let machine: UInt64
+    let address: UInt64
     let arrival: Micros
   }
 
@@ -33,11 +33,11 @@ struct Queries: Sendable {
 
   /// Queues a query. Returns those that are refused as busy.
   mutating func add(_ entry: Entry) -> [Entry] {
-    let since = waiting.oldest(of: entry.machine)?.arrival ?? entry.arrival
+    let since = waiting.oldest(of: entry.address)?.arrival ?? entry.arrival
     guard entry.arrival - since < AdmissionLimits.longWait else { return [entry] }
     let room = AdmissionLimits.queries
     waiting.append(
-      entry, of: entry.machine, size: max(entry.query.content.count, room.bytes / room.count))
+      entry, of: entry.address, size: max(entry.query.content.count, room.bytes / room.count))
     var refused: [Entry] = []
     while let evicted = waiting.evict(beyond: room.bytes) { refused.append(evicted) }
     return refused
@@ -46,9 +46,9 @@ struct Queries: Sendable {
   /// The next query to answer, or nil if there is none or the threads have enough work.
   mutating func next() -> Entry? {
     guard open.count < AdmissionLimits.openQueries else { return nil }
-    return waiting.next { [open] machine, _ in
+    return waiting.next { [open] address, _ in
       // any order: they are counted
-      open.values.count { $0.entry.machine == machine } < AdmissionLimits.openQueriesOfMachine
+      open.values.count { $0.entry.address == address } < AdmissionLimits.openQueriesOfAddress
     }
   }
 
@@ -68,7 +68,7 @@ struct Queries: Sendable {
   mutating func close(_ ticket: QueryTicket, cost: Int) -> (entry: Entry, basis: Basis)? {
     let name = Name(query: ticket.query, connection: ticket.connection)
     guard let (entry, basis, _) = open.removeValue(forKey: name) else { return nil }
-    waiting.charge(cost, to: entry.machine)
+    waiting.charge(cost, to: entry.address)
     return (entry, basis)
   }
 

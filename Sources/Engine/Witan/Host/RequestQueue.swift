@@ -3,7 +3,7 @@
 /// Every request must be returned eventually, no matter how many are added after it: replicas
 /// replace a leader that keeps a request waiting while nothing else happens.
 public protocol RequestQueue: Sendable {
-  /// Adds a new request, or one that was proposed and not decided. `sender` is the machine or
+  /// Adds a new request, or one that was proposed and not decided. `sender` is the address or
   /// member from which it came. `rulings` are the solver's latest ones, for an order that depends
   /// on claims.
   mutating func append(_ request: Request, from sender: Sender, rulings: Rulings)

@@ -16,7 +16,7 @@ struct SaveSchedule: Sendable {
 
   /// The time from which a checkpoint that isn't required keeps the worker busy for at most a tenth
   /// of the time.
-  var restedAt: Micros { lastJob.ended + lastDuration * 9 }
+  var dueAt: Micros { lastJob.ended + lastDuration * 9 }
 
   var lastDuration: Micros { lastJob.ended - lastJob.began }
 

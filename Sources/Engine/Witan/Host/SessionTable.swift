@@ -9,7 +9,7 @@ enum SystemKey: UInt8 {
   case session
   /// Followed by a sequence and a client's key, without a value: the sessions by their last use.
   case use
-  /// Followed by a key, without a value: a directive of this key has run.
+  /// Followed by the key of an administrator or member: the floor when it took office.
   case officer
 
   var bytes: [UInt8] { [rawValue] }
@@ -35,8 +35,9 @@ extension StateMap {
 /// of all requests that ran in it. Without a session, a request runs only if its expiry isn't below
 /// the floor. So no request runs twice, and a newly signed one is never refused.
 ///
-/// An approval may be signed offline, and strangers must not void it meanwhile. So a session in
-/// which a directive has run is never evicted, and directives need no floor.
+/// An approval may be signed offline, and strangers must neither void it meanwhile, nor revive one
+/// that a later request has voided. So once a key is in office, its session is never evicted, and
+/// the floor for its directives rises no further.
 struct SessionTable: Sendable {
   /// The treatment of a request at a sequence.
   enum Treatment: Equatable {
@@ -75,6 +76,10 @@ struct SessionTable: Sendable {
     SystemKey.session.bytes + client
   }
 
+  private static func key(ofOfficer client: some Sequence<UInt8>) -> [UInt8] {
+    SystemKey.officer.bytes + client
+  }
+
   private static func key(ofUse sequence: SequenceNumber, by client: [UInt8] = []) -> [UInt8] {
     SystemKey.use.bytes + sequence.rawValue.bigEndian.encoded + client
   }
@@ -101,8 +106,10 @@ struct SessionTable: Sendable {
       guard session.request == request.digest else { return .refused(.stale) }
       return .repeated(session.outcome, at: session.sequence)
     }
-    guard request.expiry >= session?.floor ?? floor || request.isDirective else {
-      return .refused(.forgotten)
+    let floorInOffice: SequenceNumber? =
+      request.isDirective ? state.record(Self.key(ofOfficer: request.client.bytes)) : nil
+    guard request.expiry >= min(session?.floor ?? floor, floorInOffice ?? floor) else {
+      return .refused(state.reader.failures == failures ? .forgotten : .notServing)
     }
     guard request.expiry >= sequence,
       request.expiry.distance(after: sequence) <= parameters.sessionHorizon
@@ -127,7 +134,6 @@ struct SessionTable: Sendable {
     count += session.weight
     state.put(key, session.encoded)
     state.put(Self.key(ofUse: sequence, by: client), [])
-    if request.isDirective { state.put(SystemKey.officer.bytes + client, []) }
   }
 
   /// Evicts the sessions beyond the limit. Called before each block is executed.
@@ -136,13 +142,17 @@ struct SessionTable: Sendable {
   /// floor above requests that clients have just signed.
   mutating func evict(at sequence: SequenceNumber) {
     guard count > parameters.sessionLimit, sequence.rawValue > 2 * parameters.window else { return }
+    for officer in governance.officers.map({ Self.key(ofOfficer: $0.bytes) })
+    where (try? state.value(of: officer)) == nil {
+      state.put(officer, floor.encoded)
+    }
     let end = Self.key(ofUse: SequenceNumber(sequence.rawValue - 2 * parameters.window))
     var uses = state.entries(from: SystemKey.use.bytes, below: end)
     while count > parameters.sessionLimit {
       guard let use = try? uses.nextKey() else { return }
       state.put(use, nil)
       let client = use.suffix(PublicKey.byteCount)
-      guard (try? state.value(of: SystemKey.officer.bytes + client)) == nil else { continue }
+      guard (try? state.value(of: Self.key(ofOfficer: client))) == nil else { continue }
       let key = Self.key(ofSession: client)
       let session: Session? = state.record(key)
       if let session { floor = max(floor, session.lastExpiry.next) }

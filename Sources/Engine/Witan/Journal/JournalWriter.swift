@@ -36,7 +36,7 @@ struct JournalWriter: Sendable {
   /// Whether the last write was to the archive, or rewrote the journal.
   private var wasUpkeep = false
 
-  /// `records` are rewritten first: the last run may have left a partial record after them.
+  /// `records` are rewritten first: a crash may have left a partial record after them.
   init(_ records: [Journal.Record], window: UInt64) {
     self.window = window
     fold = Journal.Recovery(records)
@@ -92,7 +92,7 @@ struct JournalWriter: Sendable {
   mutating func next(archivingUntil end: Timestamp) -> HostAction? {
     guard hasWork else { return nil }
     let hasUpkeep = isRewriteDue || isArchiveDue
-    // The journal of an earlier run may end with a partial record, or may never have been
+    // The journal from before a restart may end with a partial record, or may never have been
     // synced. Rewrite it before appending to it, and before archiving any of it.
     let isInherited = isRewriteDue && rewrittenSize == nil
     if hasUpkeep, !isDue || !wasUpkeep || isInherited {

@@ -89,7 +89,7 @@ package struct AddressBook<Address: Hashable & Canonical>: Sendable {
     for record in message.records where unseen.remove(record.subject) != nil && isNew(record) {
       guard record.isAuthentic(scheme, network: network) else { return nil }
       if let own, own.record.subject == record.subject {
-        // The clock was ahead in an earlier run.
+        // The clock was ahead before a restart.
         announce(own.record.address, by: own.signer, sequence: min(record.sequence, .max - 1) + 1)
       } else {
         known[record.subject] = record

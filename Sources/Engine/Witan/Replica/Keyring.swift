@@ -26,6 +26,6 @@ struct Keyring: Sendable {
     signer = key(of: id, among: members) ?? signer
   }
 
-  /// Signs with each key in turn.
-  mutating func select(inTurn turn: UInt64) { signer = all[Int(turn % UInt64(all.count))] }
+  /// Rotates among the keys.
+  mutating func select(forRound round: UInt64) { signer = all[Int(round % UInt64(all.count))] }
 }

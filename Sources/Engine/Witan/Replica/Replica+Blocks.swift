@@ -7,7 +7,7 @@ extension Replica {
     var peers = openedBy?.lockHolders(of: digest, at: sequence) ?? []
     if peers.isEmpty { peers = members.members.map(\.id) }
     peers.removeAll { $0 == id || $0 == currentLeader }
-    var asked = inTurn(peers, count: pacemaker.widened(isLeader ? 3 : 2), for: sequence.rawValue)
+    var asked = rotating(peers, count: pacemaker.widened(isLeader ? 3 : 2), for: sequence.rawValue)
     if !isLeader { asked.append(currentLeader) }
     requestBlock(digest, at: sequence, from: asked, into: &effects)
   }

@@ -256,7 +256,7 @@ extension Replica {
       return
     }
     // The signers may be other members than this replica's. At the end of an epoch they may have
-    // left in turn, so that only their successors have the state.
+    // left one by one, so that only their successors have the state.
     let holders = [certificate.epoch, certificate.summary.epoch].map {
       lineage.members(of: $0) ?? members
     }

@@ -43,7 +43,7 @@ extension Replica {
       timers.set(.status, at: now + tick)
     }
     // Without a seat, this replica doesn't know which of its keys the members know now.
-    if ownSeat == nil { keyring.select(inTurn: isRegular ? rounds.regulars : rounds.number) }
+    if ownSeat == nil { keyring.select(forRound: isRegular ? rounds.regulars : rounds.number) }
     let isStuck = phase == .changingView || isBehind || isWaiting || rejoining != nil
     if isStuck && isRound || isRegular { sendStatus(into: &effects) }
     guard isRound else { return }
@@ -143,7 +143,7 @@ extension Replica {
   }
 
   /// Selects a few replicas, which differ by round and by `thing`.
-  func inTurn(_ peers: [ReplicaID], count: Int, for thing: UInt64 = 0) -> [ReplicaID] {
+  func rotating(_ peers: [ReplicaID], count: Int, for thing: UInt64 = 0) -> [ReplicaID] {
     (0..<UInt64(min(count, peers.count))).map { step in
       peers[Int((rounds.number &+ thing &+ step) % UInt64(peers.count))]
     }
@@ -185,7 +185,7 @@ extension Replica {
     return nil
   }
 
-  /// An answer to a probe of this run shows the round trip, and a position that isn't outdated.
+  /// An answer to a probe since the last start shows the round trip, and a position that isn't outdated.
   private mutating func receive(answer status: Status, seat: Seat) -> Rejection? {
     guard status.body.probe.nonce == rounds.nonce else { return .duplicate }
     pacemaker.addAnswer(of: status.signer, sentAt: status.body.probe.sentAt, at: now)

@@ -62,7 +62,7 @@ struct StateTransfer: Sendable {
   /// The number of chunks of the present state that have arrived.
   private var arrived = 0
   private var invalidSenders: Set<ReplicaID> = []
-  private var turn = 0
+  private var pick = 0
   /// The peer that sent the manifest, and so has the state. It is asked for the first chunks, which
   /// are all chunks of a small state, unless it doesn't answer.
   private var source: ReplicaID?
@@ -220,7 +220,7 @@ struct StateTransfer: Sendable {
     let isBeginning = arrived <= Self.breadth
     // Correct members with a third of the power have the state. Less may all be faulty, or lack it.
     let hasHolder = Peer.share(of: prompt) * 3 >= Peer.share(of: candidates)
-    if hasHolder, isBeginning || !turn.isMultiple(of: Self.chance) { candidates = prompt }
+    if hasHolder, isBeginning || !pick.isMultiple(of: Self.chance) { candidates = prompt }
     var queries: [(StateQuery, ReplicaID)] = []
     while requests.count < Self.breadth, !missing.isEmpty {
       let query = StateQuery(
@@ -265,14 +265,14 @@ struct StateTransfer: Sendable {
       askedOfSource += 1
       return source
     }
-    turn &+= 1
-    return Self.peer(at: turn, among: candidates)
+    pick &+= 1
+    return Self.peer(at: pick, among: candidates)
   }
 
   /// Selects peers in proportion to their power: any number of light members may be faulty, or lag.
-  private static func peer(at turn: Int, among candidates: [Peer]) -> ReplicaID {
+  private static func peer(at pick: Int, among candidates: [Peer]) -> ReplicaID {
     // Multiples of the golden ratio are spread evenly, however few they are.
-    let fraction = UInt64(turn) &* 0x9E37_79B9_7F4A_7C15
+    let fraction = UInt64(pick) &* 0x9E37_79B9_7F4A_7C15
     var rest = fraction.multipliedFullWidth(by: Peer.share(of: candidates)).high
     for peer in candidates {
       if rest < peer.share { return peer.id }

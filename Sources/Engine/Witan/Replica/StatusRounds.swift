@@ -1,9 +1,9 @@
 /// Counts the rounds in which a replica asks for what it lacks, so that it asks other peers each
 /// time.
 struct StatusRounds: Sendable {
-  /// Distinguishes this run of the replica from earlier ones, in the answers to its probes.
+  /// Distinguishes this start of the replica from earlier ones, in the answers to its probes.
   var nonce: UInt64 = 0
-  /// The time at which this run began.
+  /// The time at which the replica started.
   var start: Micros = 0
   var number: UInt64 = 0
   var beganAt: Micros = 0

@@ -53,10 +53,10 @@ public struct Parameters: Hashable, Sendable, Canonical {
   /// requests from their clients, but may have to wait for one. A small block is therefore faster
   /// as a whole.
   public var digestThreshold: UInt32 = 4_096
-  /// The number of written rows above which a checkpoint may store them as a run, and merge them
-  /// into the rest of the state later. Runs make writes to a large state several times cheaper, and
+  /// The number of written rows above which a checkpoint may store them as a delta, and merge them
+  /// into the rest of the state later. Deltas make writes to a large state several times cheaper, and
   /// proofs longer.
-  public var runThreshold: UInt32 = 256
+  public var deltaThreshold: UInt32 = 256
 
   /// The latest version of the protocol that this library implements.
   public static let latestProtocolVersion: UInt32 = 1
@@ -189,7 +189,8 @@ extension Parameters {
     Field("protocol-version", \.protocolVersion),
     Field("claim-budget", \.claimBudget), Field("request-budget", \.requestBudget),
     Field("block-budget", \.blockBudget),
-    Field("digest-threshold", \.digestThreshold, .bytes), Field("run-threshold", \.runThreshold),
+    Field("digest-threshold", \.digestThreshold, .bytes),
+    Field("delta-threshold", \.deltaThreshold),
   ]
 }
 

@@ -90,7 +90,7 @@ public struct StatusBody: StatementBody {
 
 /// The part of a status that its receiver sends back in a status of its own.
 package struct Probe: Equatable, Sendable {
-  /// Identifies the run of the replica that asks.
+  /// Identifies the start of the replica that asks.
   package let nonce: UInt64
   /// The time of the question, on the monotonic clock of the replica that asks.
   package let sentAt: Micros

@@ -39,7 +39,7 @@ struct BitVector: Equatable, Sendable {
 
   private func transformed(by function: Expression) throws(EvaluationError) -> BitVector {
     let index = Int(function[2].word) ?? 0
-    let turn = index % width
+    let shift = index % width
     switch function.head == "_" ? function[1].word : function.word {
     case "bvnot": return try Self(~bits, width: width)
     case "bvneg": return try Self(0 &- bits, width: width)
@@ -48,8 +48,8 @@ struct BitVector: Equatable, Sendable {
       return try Self(bits >> low, width: index - low + 1)
     case "zero_extend": return try Self(bits, width: width + index)
     case "sign_extend": return try Self(UInt128(truncatingIfNeeded: signed), width: width + index)
-    case "rotate_left": return try Self(bits << turn | bits >> (width - turn), width: width)
-    case "rotate_right": return try Self(bits >> turn | bits << (width - turn), width: width)
+    case "rotate_left": return try Self(bits << shift | bits >> (width - shift), width: width)
+    case "rotate_right": return try Self(bits >> shift | bits << (width - shift), width: width)
     case "repeat":
       var result = self
       for _ in 1..<max(1, index) { result = try result.combined(with: self, by: "concat") }

@@ -1,7 +1,7 @@
 import Witan
 
 /// The order in which a replica proposes requests. Requests with claims are ordered by descending
-/// difficulty; others take turns by sender.
+/// difficulty; others are served round-robin by sender.
 ///
 /// A claim that was skipped too often goes first. Flooding the network with difficult claims
 /// therefore delays easy ones only for a bounded time, and can't make replicas suspect the leader.
@@ -32,7 +32,7 @@ public struct ClaimQueue: Sendable {
     let bytes: Int
     let arrival: UInt64
     /// The number of blocks that were assembled before it arrived.
-    let turn: UInt64
+    let proposalsBefore: UInt64
     var isTaken = false
   }
 
@@ -53,7 +53,7 @@ public struct ClaimQueue: Sendable {
   private var claims: [Digest: Entry] = [:]
   private var arrivals: UInt64 = 0
   private let blockBudget: UInt64
-  private var turn: UInt64 = 0
+  private var proposals: UInt64 = 0
 
   /// Creates an empty queue for blocks with this total budget.
   public init(blockBudget: UInt64 = .max) {
@@ -65,7 +65,8 @@ public struct ClaimQueue: Sendable {
   public mutating func append(_ request: Request, from sender: Sender, weight: Weight) {
     guard weight.difficulty > 0 else { return others.append(request, from: sender) }
     arrivals += 1
-    let entry = Entry(weight: weight, bytes: request.footprint, arrival: arrivals, turn: turn)
+    let entry = Entry(
+      weight: weight, bytes: request.footprint, arrival: arrivals, proposalsBefore: proposals)
     claims[request.digest, default: entry].isTaken = false
   }
 
@@ -80,7 +81,7 @@ public struct ClaimQueue: Sendable {
   /// rest is filled with whatever waits.
   public mutating func next(count: Int, bytes: Int) -> [Digest] {
     guard waiting > 0 else { return others.next(count: count, bytes: bytes) }
-    turn &+= 1
+    proposals &+= 1
     var draft = Draft(bytes: bytes, budget: blockBudget)
     var rest = [Digest]()
     var order = claims.filter { !$1.isTaken }.sorted { rank(of: $0) < rank(of: $1) }[...]
@@ -104,7 +105,7 @@ public struct ClaimQueue: Sendable {
         claims[digest]?.isTaken = true
       }
     }
-    if turn.isMultiple(of: 2) {
+    if proposals.isMultiple(of: 2) {
       takeOthers(upTo: (count + 1) / 2)
     } else {
       takeClaims(upTo: (count + 1) / 2)
@@ -117,7 +118,7 @@ public struct ClaimQueue: Sendable {
 
   /// Overdue claims by age, and then the others by descending difficulty.
   private func rank(of claim: (key: Digest, value: Entry)) -> (UInt64, UInt64, Digest) {
-    let isOverdue = turn &- claim.value.turn > Self.maximumWait
+    let isOverdue = proposals &- claim.value.proposalsBefore > Self.maximumWait
     return (isOverdue ? claim.value.arrival : .max, .max - claim.value.weight.difficulty, claim.key)
   }
 }

@@ -10,7 +10,8 @@ extension ScriptReader {
 
   mutating func term() throws(ScriptRefusal) -> Parsed {
     guard let token = current else { throw expected(.term) }
-    let (start, names) = (output.count, usedNames)
+    let start = output.count
+    let names = usedNames
     let special = try token.kind == .open ? binder() : literal(token)
     let sort = if let special { special } else { try application() }
     try grow(by: 1)

@@ -90,7 +90,7 @@ public enum SolverStrategy: Hashable, Sendable {
     self == .polynomials || self != .bits && SolverVersion.loaded < .debian13
   }
 
-  /// All settings that could otherwise differ between runs or users.
+  /// All settings that could otherwise differ between calls or users.
   func parameters(budget: UInt32?) -> [(name: String, value: UInt32)] {
     var parameters: [(name: String, value: UInt32)] = [("random_seed", 0)]
     if let budget { parameters.append(("rlimit", budget)) }

@@ -38,8 +38,8 @@ function events(run, kinds) {
     slot: h('input', { ...restart, size: 8, placeholder: '5 or 5..9' }),
     validator: h('input', { ...restart, type: 'number', min: 0, placeholder: 'all' }),
   }
-  const turn = (title, step) => h('button', { onclick: () => { offset += step; parts.ask() } }, title)
-  const [earlier, later] = [turn('Earlier', -size), turn('Later', size)]
+  const pager = (title, step) => h('button', { onclick: () => { offset += step; parts.ask() } }, title)
+  const [earlier, later] = [pager('Earlier', -size), pager('Later', size)]
   const filter = () => Object.fromEntries(Object.entries(inputs).map(([name, input]) => [name, input.value]))
   const save = format => parts.guard(async () => download(`run-${run.id}.${format}`, await exported({ run: run.id, format, ...filter() })))
   const exports = ['csv', 'jsonl', 'sqlite'].map(format => h('button', { onclick: () => save(format) }, `Export .${format}`))

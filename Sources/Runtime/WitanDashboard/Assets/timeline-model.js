@@ -28,7 +28,7 @@ const subjectOf = row => row.words + (namesBlock(row) ? ` for block ${row.block}
 const phrases = {
   MACHINE_STARTED: row => row.words || 'starts',
   MACHINE_DIED: row => row.words == 'killed' ? 'crashes' : `is out: ${row.words}`,
-  MACHINE_HALTED: () => 'is paused',
+  MACHINE_PAUSED: () => 'is paused',
   MACHINE_RESUMED: () => 'resumes',
   MACHINE_PARTED: row => row.view > 1 ? `is on side ${row.value + 1} of ${row.view}` : 'reaches all others again',
   FAULT_PLANNED: row => `${row.view ? 'Injected fault' : 'End of the fault'}: ${row.words}`,
@@ -57,7 +57,7 @@ const phrases = {
   VIOLATION: row => row.words,
 }
 
-const troubles = new Set(['FAULT_PLANNED', 'MACHINE_DIED', 'MACHINE_HALTED', 'LEADER_SUSPECTED', 'MISBEHAVED', 'FAULT_PROVED', 'STATE_DIVERGED', 'PROPOSAL_REFUSED', 'VIEW_ENTERED', 'TRANSFER_STARTED'])
+const troubles = new Set(['FAULT_PLANNED', 'MACHINE_DIED', 'MACHINE_PAUSED', 'LEADER_SUSPECTED', 'MISBEHAVED', 'FAULT_PROVED', 'STATE_DIVERGED', 'PROPOSAL_REFUSED', 'VIEW_ENTERED', 'TRANSFER_STARTED'])
 
 export class History {
   waits = []
@@ -116,7 +116,7 @@ export class History {
     const set = (key, type, label) => this.#span(`${key} ${lane.id}`, row, type && lane.spans, { type, label })
     switch (row.kind) {
       case 'MACHINE_DIED': set('view'); return set('up', 'down', row.words == 'killed' ? 'crashed' : row.words)
-      case 'MACHINE_HALTED': return set('up', 'down', 'paused')
+      case 'MACHINE_PAUSED': return set('up', 'down', 'paused')
       case 'MACHINE_STARTED': case 'MACHINE_RESUMED': return set('up')
       case 'MACHINE_PARTED': return set('side', row.view > 1 && 'side', `side ${row.value + 1}`)
       case 'VIEW_AWAITED': return set('view', 'change', `waits for view ${row.value}`)

@@ -132,12 +132,12 @@ export default async function (root) {
     if (isSilent()) announce('bad', "Unknown: this node doesn't answer", `The data below is from ${new Date(answered).toLocaleTimeString('en-GB')}. Watch another member.`)
   }, 500)
 
-  async function refresh(turn) {
+  async function refresh(count) {
     isWaiting = true
     const [status, { samples }, alerts, health] = await calls(['node_getStatus'], ['node_getMetrics', [seconds + 1]], ['node_getAlerts'], ['node_getHealth'])
     if (!health.responsive) return
     const details = await callsIfAllowed(['node_getValidators'], ['node_getBlocks', [6]], ['node_getMempool', [6]], ['node_getTimeline', [lanes.end]],
-      ...turn % 2 ? [] : [['node_getEvidence'], ...status.application == 'ledger' ? [['ledger_getRewards']] : []])
+      ...count % 2 ? [] : [['node_getEvidence'], ...status.application == 'ledger' ? [['ledger_getRewards']] : []])
     const wasSilent = isSilent()
     isWaiting = false
     silentTicks = 0
@@ -172,8 +172,8 @@ export default async function (root) {
       [name(validator.replica), tokens(validator.stake), tokens(validator.earned), tokens(validator.slashed), share(validator.accuracy)]) ?? [])
   }
 
-  for (let turn = 0; root.isConnected; turn++) {
-    if (!document.hidden) await problem.guard(() => refresh(turn))
+  for (let count = 0; root.isConnected; count++) {
+    if (!document.hidden) await problem.guard(() => refresh(count))
     await pause(1000)
   }
 }

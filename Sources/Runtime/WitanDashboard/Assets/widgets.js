@@ -31,9 +31,9 @@ export function question(inputs, answer) {
   const [place, problem] = [h('div.stack'), problems()]
   let [latest, timer] = [0]
   const ask = () => problem.guard(async () => {
-    const turn = ++latest
+    const count = ++latest
     const content = await answer()
-    if (turn == latest) fill(place, content)
+    if (count == latest) fill(place, content)
   })
   const oninput = () => {
     clearTimeout(timer)

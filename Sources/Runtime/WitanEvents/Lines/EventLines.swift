@@ -8,15 +8,27 @@ package struct EventLines {
   /// Nil for JSON.
   package let header: String?
 
-  package init(_ format: EventFormat) { header = format == .csv ? Self.columns + "\n" : nil }
+  private let catalogue: EventCatalogue
+
+  package init(_ format: EventFormat, of catalogue: EventCatalogue = .replicas) {
+    header = format == .csv ? Self.columns + "\n" : nil
+    self.catalogue = catalogue
+  }
 
   /// Whether a text begins as one of the formats does.
   package static func isStart(_ text: String) -> Bool {
     text.hasPrefix(columns) || text.hasPrefix("{\"timestamp_ms\":")
   }
 
-  /// Parses a row of the CSV format.
-  package static func event(inRow row: Substring) -> Event? {
+  /// Parses rows of the CSV format. An invalid row gives nil.
+  package func events(inRows rows: some Sequence<Substring>) -> [Event?] {
+    let kinds = Dictionary(zip(catalogue.names.map { $0[...] }, catalogue.kinds)) { first, _ in
+      first
+    }
+    return rows.map { Self.event(inRow: $0, of: kinds) }
+  }
+
+  private static func event(inRow row: Substring, of kinds: [Substring: EventKind]) -> Event? {
     let cells = row.split(separator: ",", omittingEmptySubsequences: false)
     func number<N: FixedWidthInteger>(_ index: Int, or nothing: N) -> N? {
       cells[index].isEmpty ? nothing : N(cells[index])
@@ -35,15 +47,12 @@ package struct EventLines {
     return event
   }
 
-  private static let kinds = Dictionary(
-    uniqueKeysWithValues: EventKind.allCases.map { ($0.name[...], $0) })
-
   package func text(of events: some Sequence<Event>) -> String {
     var text = ""
     for event in events {
-      let name = event.kind.layout.name
-      let layout = event.kind.layout
-      let cells = event.cells
+      let layout = catalogue[event.kind]
+      let name = layout.name
+      let cells = event.cells(of: layout)
       func known<Number: BinaryInteger>(_ number: Number, unless nothing: Number) -> String {
         number != nothing ? "\(number)" : header == nil ? "null" : ""
       }
@@ -79,17 +88,20 @@ extension Micros {
 
 extension Event {
   /// The numbers of the event as a table has them: nil if they are zero and have no name.
-  package var cells: (value: UInt64?, detail: UInt8?, extra: UInt64?) {
-    let layout = kind.layout
-    return (
+  package func cells(of layout: EventCatalogue.Layout) -> (
+    value: UInt64?, detail: UInt8?, extra: UInt64?
+  ) {
+    (
       value != 0 || layout.value != nil ? value : nil,
       detail != 0 || layout.detail != nil ? detail : nil,
       extra != 0 || layout.extra != nil ? extra : nil
     )
   }
+}
 
-  /// The event as in a `.jsonl` file.
-  package var json: JSON {
-    (try? JSON(parsing: EventLines(.jsonLines).text(of: [self]))) ?? .null
+extension EventCatalogue {
+  /// An event as in a `.jsonl` file.
+  package func json(of event: Event) -> JSON {
+    (try? JSON(parsing: EventLines(.jsonLines, of: self).text(of: [event]))) ?? .null
   }
 }

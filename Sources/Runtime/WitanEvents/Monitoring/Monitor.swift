@@ -14,7 +14,7 @@ import Witan
 package struct Monitor: Sendable {
   /// The kinds of events that a monitor needs.
   package static let sources: EventKinds = [
-    .machinePresent, .machineStarted, .machineResumed, .machineDied, .machineHalted,
+    .machinePresent, .machineStarted, .machineResumed, .machineDied, .machinePaused,
     .mempoolChanged, .faultProved, .evidencePiece, .verdictGiven, .rewardPaid, .slashed,
     .epochEntered, .proposalAccepted, .decided, .decisionSigned, .executed, .claimsProved,
     .leaderSuspected, .messageRefused, .simulationEnd, .misbehaved,
@@ -95,7 +95,7 @@ package struct Monitor: Sendable {
     roster.record(event)
     switch content {
     case .machinePresent, .machineStarted, .machineResumed: machines[node] = true
-    case .machineDied, .machineHalted: machines[node] = false
+    case .machineDied, .machinePaused: machines[node] = false
     case .mempoolChanged(let requests, let permille):
       mempools[node] = Mempool(requests: requests, permille: permille)
     case .faultProved(let conviction):

@@ -16,7 +16,7 @@ extension Event {
     case .machinePresent: .machinePresent(name: subject.replica, isByzantine: detail != 0)
     case .machineStarted: .machineStarted(earlierStarts: value)
     case .machineDied: DownCause(rawValue: detail).map { .machineDied($0) }
-    case .machineHalted: .machineHalted
+    case .machinePaused: .machinePaused
     case .machineResumed: .machineResumed
     case .machineParted: .machineParted(part: value, parts: count)
     case .faultPlanned:
@@ -106,7 +106,7 @@ extension ClusterEvent {
       Self.row(.machinePresent, subject: NodeID(name), detail: isByzantine ? 1 : 0)
     case .machineStarted(let earlierStarts): Self.row(.machineStarted, value: earlierStarts)
     case .machineDied(let cause): Self.row(.machineDied, detail: cause.rawValue)
-    case .machineHalted: Self.row(.machineHalted)
+    case .machinePaused: Self.row(.machinePaused)
     case .machineResumed: Self.row(.machineResumed)
     case .machineParted(let part, let parts):
       Self.row(.machineParted, value: part, extra: UInt64(clamping: parts))

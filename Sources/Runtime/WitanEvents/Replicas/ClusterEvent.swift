@@ -12,7 +12,7 @@ public enum ClusterEvent: Hashable, Sendable {
   case machinePresent(name: ReplicaID, isByzantine: Bool)
   case machineStarted(earlierStarts: UInt64)
   case machineDied(DownCause)
-  case machineHalted
+  case machinePaused
   case machineResumed
   case machineParted(part: UInt64, parts: Int)
   /// `machines` has a bit for each of the first 64.

@@ -63,7 +63,7 @@ package struct ClusterTimeline: EventView {
   }
 
   private static let tiers: [EventKind: Int] = [
-    .machineStarted: 0, .machineDied: 0, .machineHalted: 0, .machineResumed: 0, .machineParted: 0,
+    .machineStarted: 0, .machineDied: 0, .machinePaused: 0, .machineResumed: 0, .machineParted: 0,
     .faultPlanned: 0, .epochEntered: 0, .viewEntered: 0, .viewAwaited: 0, .leaderSuspected: 0,
     .faultProved: 0, .transferStarted: 0, .stateInstalled: 0, .stateRestored: 0, .stateDiverged: 0,
     .proposalRefused: 0, .decided: 1, .requestSent: 1, .askingEnded: 1, .checkpointStable: 1,
@@ -77,9 +77,10 @@ package struct ClusterTimeline: EventView {
   package var rows: String {
     excerpts.flatMap { $0.first + $0.last }.sorted { $0.number < $1.number }.map { row in
       let event = row.event
-      let value = event.kind.layout.value == "digest" ? event.value >> 32 : event.value
+      let layout = EventCatalogue.replicas[event.kind]
+      let value = layout.value == "digest" ? event.value >> 32 : event.value
       let words = texts[row.number].map { String(decoding: $0, as: UTF8.self).onOneLine }
-      return "\(event.time.rawValue) \(event.kind.name) \(event.actor) \(event.subject) "
+      return "\(event.time.rawValue) \(layout.name) \(event.actor) \(event.subject) "
         + "\(event.sequence ?? 0) \(event.extra) \(value) \((row.since ?? event.time).rawValue) "
         + (words ?? event.content?.shortWords ?? "")
     }.joined(separator: "\n")

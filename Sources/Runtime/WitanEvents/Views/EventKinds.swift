@@ -29,34 +29,29 @@ public struct EventKinds: Hashable, Sendable, ExpressibleByArrayLiteral {
 }
 
 extension EventKinds {
-  public static let all = EventKinds(EventKind.allCases)
+  /// The kinds of replicas, and any that a study may have.
+  public static let all = EventKinds(numbers: 0...EventKind.textPiece.rawValue)
 
   /// Messages that arrived or were lost: most events of a log, each of interest only to its
   /// receiver.
-  public static let arrivals: EventKinds = [
-    .blockReceived, .attestationReceived, .messageDropped, .messageReceived, .messageLost,
-  ]
+  public static let arrivals = EventKinds(numbers: 48...55).union([.messageReceived, .messageLost])
 
   /// Events in which the actor finds out something about the subject.
-  public static let findings = EventKinds([.blockVerified, .equivocationSeen]).union(ofReplicas)
+  public static let findings = EventKinds(numbers: 56...63).union(ofReplicas)
 
-  public static let ofReplicas = EventKinds(EventKind.allCases.filter(\.isOfReplicas))
+  public static let ofReplicas = EventKinds(all.members.filter(\.isOfReplicas))
 
   /// All kinds but messages and pieces of text.
   public static let actions = all.subtracting(arrivals).subtracting([.textPiece])
 
-  /// Events that all nodes know of: time, assignments and L1.
-  public static let known: EventKinds = [
-    .simulationStart, .simulationEnd, .epochStart, .epochEnd, .slotStart, .slotEnd,
-    .committeeSelected, .proposerAssigned, .pendingBlock, .provenBlock,
-    .finalisedBlock, .l1Finalized, .l1Reorganised,
-  ]
-
-  /// The stages of a block, from its proposer to L1.
-  public static let key: EventKinds = [
-    .proposerAssigned, .blockProposed, .equivocationSeen,
-    .signaturesCollected, .l1Submission, .callRefused, .l1Finalized, .pendingBlock,
+  /// The stages of a cluster's block.
+  public static let stagesOfBlock: EventKinds = [
     .proposalAccepted, .proposalRefused, .prepared, .decided, .executed, .claimsProved,
     .faultProved,
   ]
+
+  private init(numbers: ClosedRange<UInt8>) { self.init(numbers.map(EventKind.init)) }
+
+  /// The kinds, in the order of their numbers.
+  package var members: [EventKind] { (UInt8.min...UInt8.max).map(EventKind.init).filter(contains) }
 }

@@ -13,7 +13,7 @@ package struct EventTally: EventView {
   package subscript(kind: EventKind) -> Int { counts[Int(kind.rawValue)] }
 
   /// The kinds that occurred, by raw value.
-  package var kinds: [EventKind] { EventKind.allCases.filter { self[$0] > 0 } }
+  package var kinds: [EventKind] { EventKinds.all.members.filter { self[$0] > 0 } }
 
   package mutating func add(_ event: Event) {
     count += 1

@@ -10,7 +10,7 @@ public struct NodeConfiguration: Sendable {
   public var identity: ReplicaID?
   /// Some other nodes by the IDs of their replicas. The rest is found through them.
   public var peers: [ReplicaID: Address]
-  /// The members or followers that feed this node while it isn't a member. They take turns.
+  /// The members or followers that feed this node while it isn't a member. It asks them in rotation.
   public var sources: [ReplicaID: Address] = [:]
   public var address: Address
   /// The address at which others reach this node. By default ``address``, or, if that is a wildcard

@@ -6,8 +6,8 @@ package protocol NodeSolver: Sendable {
   /// The number of claims that it judges at the same time.
   var width: Int { get }
 
-  /// Calls `report` on any thread when the run has ended.
-  func begin(_ run: SolverRun, report: @escaping @Sendable (HostEvent) -> Void)
+  /// Calls `report` on any thread when the job has ended.
+  func begin(_ job: SolverJob, report: @escaping @Sendable (HostEvent) -> Void)
 }
 
 /// `WitanNodeProofs` adds this conformance to `Claim`, so that other nodes need no Z3.

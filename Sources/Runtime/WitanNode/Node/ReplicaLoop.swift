@@ -37,7 +37,7 @@ final class ReplicaLoop {
   private var connected: Set<ReplicaID> = []
   /// Limits the log's lines about connections.
   private var connectionLines = Allowance(burst: 64, perSecond: 1)
-  /// Questions that the node answers on this thread. A single machine gets an eighth of them.
+  /// Questions that the node answers on this thread. A single address gets an eighth of them.
   private var questions = Allowance(burst: 1_024, perSecond: 2_048)
   private var metrics = NodeMetrics()
   /// Nil unless a write is in progress. The host requests one at a time.
@@ -178,8 +178,8 @@ final class ReplicaLoop {
       let before = host.engine.statistics.droppedFrames
       host.handle(.frame(frame, from: source), at: SystemClock.now)
       metrics.droppedFrames += host.engine.statistics.droppedFrames - before
-    case .clientJoined(let connection, let machine):
-      host.handle(.clientJoined(connection, machine: machine), at: SystemClock.now)
+    case .clientJoined(let connection, let address):
+      host.handle(.clientJoined(connection, address: address), at: SystemClock.now)
     case .clientLeft(let connection): host.handle(.clientLeft(connection), at: SystemClock.now)
     case .connected(let id):
       connected.insert(id)
@@ -300,7 +300,7 @@ final class ReplicaLoop {
         mailbox.append(.checked(frames.map { $0.checked() }))
       }
     case .query(let job): submit(to: answerers) { job.answer() }
-    case .solve(let run): solver?.begin(run) { [mailbox] in mailbox.append(.host($0)) }
+    case .solve(let job): solver?.begin(job) { [mailbox] in mailbox.append(.host($0)) }
     case .ask(let question): ask(question)
     case .report(let report): record(report)
     }

@@ -158,7 +158,7 @@ public final class DataFolder: NodeStorage {
     }
   }
 
-  /// Each run begins a new part, so that a large or damaged archive never delays a start.
+  /// Each start begins a new part, so that a large or damaged archive never delays a start.
   public func archive(_ records: [[UInt8]], until end: Timestamp) throws {
     let day = end.rawValue / Self.day.rawValue
     try state.withLock { state in

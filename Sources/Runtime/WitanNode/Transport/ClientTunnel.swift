@@ -45,7 +45,7 @@ final class ClientTunnel: Transport {
       case .frame(let frame, .replica(let sender)) where frame.first == Self.call:
         let connection = Self.firstConnection + UInt64(sender.rawValue)
         let isNew = state.withLock { $0.joined.insert(sender).inserted }
-        return (isNew ? [.clientJoined(connection, machine: connection)] : [])
+        return (isNew ? [.clientJoined(connection, address: connection)] : [])
           + [.frame(Array(frame.dropFirst()), from: .client(connection))]
       case .frame(let frame, .replica(let sender)) where frame.first == Self.response:
         state.withLock { $0.clients }?.receive(Array(frame.dropFirst()), from: sender)

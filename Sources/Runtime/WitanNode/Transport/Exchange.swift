@@ -18,7 +18,7 @@ final class Exchange: @unchecked Sendable {
   private var clientFrameBytes: Int
   /// The connections of clients, each with the time at which it last sent a frame.
   private var clients: [UInt64: (origin: UInt64, usedAt: Micros)] = [:]
-  /// The latest clients that left. Their machines still pay for the answers to their questions.
+  /// The latest clients that left. Their addresses still pay for the answers to their questions.
   private var left: [(number: UInt64, origin: UInt64)] = []
   private var guests: GuestLimits
   /// The bytes from and to clients since their buffers were last measured.
@@ -28,7 +28,7 @@ final class Exchange: @unchecked Sendable {
   private var eventBytes = 0
   private var deliver: (@Sendable ([TransportEvent]) -> Void)?
 
-  /// The size of the frames that are delivered even before the loop's turn has ended.
+  /// The size of the frames that are delivered even before the loop's iteration has ended.
   static let deliveryBytes = 1 << 20
 
   init(
@@ -59,7 +59,7 @@ final class Exchange: @unchecked Sendable {
     _ deliver: @escaping @Sendable ([TransportEvent]) -> Void
   ) throws(Diagnostic) -> Address {
     self.deliver = deliver
-    loop.turnEnded = { [unowned self] in
+    loop.iterationEnded = { [unowned self] in
       connections.flush()
       deliverEvents()
     }
@@ -152,7 +152,7 @@ final class Exchange: @unchecked Sendable {
   }
 
   private func accept(_ socket: Int32, _ peer: SocketAddress) {
-    guests.reserved = members.machines
+    guests.reserved = members.peerAddresses
     let role = Channel.Role.server { [unowned self] in
       members.keys.owner(of: $0) != nil || feeds.owner(of: $0) != nil
     }
@@ -205,7 +205,7 @@ final class Exchange: @unchecked Sendable {
     case .opened:
       connection.channel.queueLimit = ConnectionPurpose.client.queueLimit
       guests.add(connection.origin)
-      events.append(.clientJoined(connection.number, machine: connection.origin))
+      events.append(.clientJoined(connection.number, address: connection.origin))
       clients[connection.number] = (connection.origin, SystemClock.uptime)
       guard let origin = guests.crowding else { return }
       let idlest = clients.lazy.filter { $0.value.origin == origin }.min {
@@ -225,7 +225,7 @@ final class Exchange: @unchecked Sendable {
       let debt = guests.charge(
         bytes: bytes, pieces: pieces, to: connection.origin, at: SystemClock.uptime)
       guard let debt else {
-        return connections.close(connection, ConnectionFailure("its machine sends too much"))
+        return connections.close(connection, ConnectionFailure("its address sends too much"))
       }
       if debt > 0 { connections.pause(connection, for: debt) }
       limitBuffers(after: bytes)

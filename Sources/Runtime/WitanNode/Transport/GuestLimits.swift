@@ -1,9 +1,9 @@
 import Witan
 
-/// Limits for connections of strangers, by the machine from which they come.
+/// Limits for connections of strangers, by the address from which they come.
 ///
 /// A handshake costs a signature, and a connection some memory and a file descriptor. Until its
-/// handshake is over, a member can be recognised only by its machine: such machines have reserved
+/// handshake is over, a member can be recognised only by its address: such addresses have reserved
 /// capacity.
 struct GuestLimits {
   private struct Origin {
@@ -14,14 +14,14 @@ struct GuestLimits {
     var answers = Allowance(burst: Double(8 << 20), perSecond: Double(32 << 20))
   }
 
-  /// The number of handshakes in progress, and of those that a member's machine can't lose.
+  /// The number of handshakes in progress, and of those that a member's address can't lose.
   static let handshakes = 256
   private static let reservedHandshakes = 4
   /// The traffic after which the buffers of clients are measured again.
   static let uncountedBytes = 2 << 20
   /// A frame or TLS record costs as much as this many bytes, however short it is.
   private static let pieceCost = 1_024
-  /// A machine can exceed its allowance by more only with many connections at once.
+  /// An address can exceed its allowance by more only with many connections at once.
   private static let debtLimit: Micros = .seconds(2)
   private static let originLimit = 4_096
 
@@ -33,7 +33,7 @@ struct GuestLimits {
   private var allHandshakes = Allowance(burst: 1_024, perSecond: 1_024)
   /// The handshakes in progress, oldest first.
   private var pending: [(connection: UInt64, origin: UInt64)] = []
-  /// The machines of members.
+  /// The addresses of members.
   var reserved: Set<UInt64> = []
 
   init(connections: Int) { self.connections = connections }
@@ -58,7 +58,7 @@ struct GuestLimits {
       && (isMember || allHandshakes.take(at: now))
   }
 
-  /// Notes a handshake. If there are too many, returns the one to end: the oldest of the machine
+  /// Notes a handshake. If there are too many, returns the one to end: the oldest of the address
   /// that has most.
   mutating func beginHandshake(_ connection: UInt64, from origin: UInt64) -> UInt64? {
     pending.append((connection, origin))
@@ -91,7 +91,7 @@ struct GuestLimits {
     _ = origins[origin]?.questions.charge(NodeQuestion.surcharge(for: answer), at: now)
   }
 
-  /// Counts a reply or answer, so that a machine pays for the reads that it causes. Returns the
+  /// Counts a reply or answer, so that an address pays for the reads that it causes. Returns the
   /// time for which its connection must not be read.
   mutating func charge(sent bytes: Int, to origin: UInt64, at now: Micros) -> Micros {
     bytes > 4_096 ? origins[origin]?.answers.charge(bytes, at: now) ?? 0 : 0
@@ -102,7 +102,7 @@ struct GuestLimits {
     origins[origin, default: Origin()].connections += 1
   }
 
-  /// The machine that has to give up a connection, if there are too many.
+  /// The address that has to give up a connection, if there are too many.
   var crowding: UInt64? {
     guard count > connections else { return nil }
     return origins.max { $0.value.connections < $1.value.connections }?.key

@@ -68,7 +68,7 @@ package enum NodeCommand {
         "public HTTP address for signed requests and proofs of public rows (default: none)"),
       .option(
         "gateway-rate", \.gatewayRate, .integer(1...1_000_000_000),
-        "its cost per second and machine; a call costs at least 50 (default: 10000)"),
+        "its cost per second and address; a call costs at least 50 (default: 10000)"),
     ] + ServiceOptions.parameters(default: "none").map { $0.lifted(into: \.service) }
 
   package static func command(
@@ -122,7 +122,7 @@ package enum NodeCommand {
         "Each option up to --http-rate can also be a variable of the environment, like "
           + "WITAN_LISTEN, or a line of the --config file, like listen 127.0.0.1:7600. Options come first, "
           + "then the environment, then the file.",
-        "Before the first run, create the data folder with witan node init.",
+        "Before the first start, create the data folder with witan node init.",
       ],
       options: Options(),
       parameters: parameters + [

@@ -33,7 +33,7 @@ package struct ServiceOptions: Sendable {
         "names by which the service may be called, besides its addresses (default: none)"),
       .option(
         "http-rate", \.rate, .integer(1...1_000_000_000),
-        "cost per second and machine; a call costs 1 to 500 (default: \(ServiceConfiguration().rate))"
+        "cost per second and address; a call costs 1 to 500 (default: \(ServiceConfiguration().rate))"
       ),
     ]
   }

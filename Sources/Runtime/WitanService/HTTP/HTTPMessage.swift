@@ -4,7 +4,7 @@ import WitanText
 package struct HTTPRequest: Sendable {
   package var method: String
   package var path: String
-  /// The machine that sent it: an IPv4 address, or an IPv6 network of 64 bits.
+  /// The sender's IPv4 address, or its IPv6 network of 64 bits.
   var sender: UInt64 = 0
   var host: String?
   var origin: String?

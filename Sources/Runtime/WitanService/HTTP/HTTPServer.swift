@@ -24,7 +24,7 @@ package final class HTTPServer {
       self.limit = limit
     }
 
-    /// If there are too many, ends the oldest connection of the machine that has most.
+    /// If there are too many, ends the oldest connection of the address that has most.
     func add(_ socket: Int32, from origin: UInt64) {
       open.withLock { open in
         open.append((socket, origin))

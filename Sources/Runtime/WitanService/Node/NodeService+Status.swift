@@ -151,7 +151,9 @@ extension NodeService {
       ], returns: ["events": [.any], "cursor": .count, "missed": .count], cost: .high
     ) { [self] arguments in
       let kinds = try (arguments["kinds"].array ?? []).map { name in
-        do throws(Diagnostic) { return try EventKind(named: name.string ?? "") } catch {
+        do throws(Diagnostic) {
+          return try EventCatalogue.replicas.kind(named: name.string ?? "")
+        } catch {
           throw RPCFailure.parameters("\((name.string ?? "").quoted) \(error)")
         }
       }
@@ -171,7 +173,8 @@ extension NodeService {
         return (found, cursor, first - min(first, given))
       }
       return [
-        "events": .list(events, \.json), "cursor": .unsigned(cursor), "missed": .unsigned(missed),
+        "events": .list(events, EventCatalogue.replicas.json), "cursor": .unsigned(cursor),
+        "missed": .unsigned(missed),
       ]
     }
   }

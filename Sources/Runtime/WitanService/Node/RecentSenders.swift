@@ -12,7 +12,7 @@ struct RecentSenders: Sendable {
     let cost: UInt64
   }
 
-  static let floodRule = "A member or a machine sends over 100 KiB of invalid frames a second."
+  static let floodRule = "A member or an address sends over 100 KiB of invalid frames a second."
   private static let floodRate: UInt64 = 100 << 10
   private static let period = Micros.seconds(5)
 
@@ -56,12 +56,12 @@ struct RecentSenders: Sendable {
 }
 
 extension Sender {
-  /// A replica's ID, an IPv4 address, or an IPv6 network. A machine's number has the bytes of its
-  /// address.
+  /// A replica's ID, an IPv4 address, or an IPv6 network. The number of an address
+  /// consists of its bytes.
   var name: String {
     switch self {
     case .replica(let id): return "\(id)"
-    case .machine(let number):
+    case .address(let number):
       let bytes = number.encoded
       if bytes == [0, 0, 0, 0, 0, 0, 0, 1] { return "::1" }
       if number >> 32 == 0 || bytes.starts(with: [0, 0, 0xFF, 0xFF]) {
@@ -70,80 +70,6 @@ extension Sender {
       }
       let groups = stride(from: 0, to: 8, by: 2).map { Int(bytes[$0]) << 8 | Int(bytes[$0 + 1]) }
       return groups.map { String($0, radix: 16) }.joined(separator: ":") + "::/64"
-    }
-  }
-}
-
-extension MetricsText {
-  /// Adds what clients experience.
-  mutating func addCalls(of statistics: HostStatistics) {
-    let kinds = [("request", statistics.requests), ("query", statistics.queries)]
-    for (kind, calls) in kinds {
-      histogram(
-        "witan_\(kind)_duration_seconds", "From the check of a \(kind) to its result.",
-        bounds: CallStatistics.bounds, counts: calls.served, sum: calls.totalLatency)
-    }
-    counter("witan_calls_total", "Requests and queries that have ended, by outcome.") { family in
-      for (kind, calls) in kinds {
-        let refused = Refusal.allCases.map { ($0.label, calls.refused[$0] ?? 0) }
-        let others = [("served", calls.served.reduce(0, +)), ("dropped", calls.dropped)]
-        for (outcome, count) in others + refused {
-          family.sample(count, [("kind", kind), ("outcome", outcome)])
-        }
-      }
-    }
-  }
-
-  /// Adds the figures of each member, and of the ten machines whose clients cause most work.
-  mutating func add(
-    _ traffic: [Sender: SenderTraffic], of members: Membership, _ senders: RecentSenders
-  ) {
-    func samples(_ figure: @escaping (SenderTraffic) -> Double?) -> (inout Family) -> Void {
-      { family in
-        for member in members.members {
-          guard let value = traffic[.replica(member.id)].flatMap(figure) else { continue }
-          family.sample(value, [("member", "\(member.id)")])
-        }
-      }
-    }
-    counter("witan_member_bytes_total", "Bytes from a member.", samples { Double($0.bytes) })
-    counter(
-      "witan_member_invalid_bytes_total", "Those that no correct member sends.",
-      samples { Double($0.invalidBytes) })
-    gauge(
-      "witan_member_last_vote_seconds", "The time of a member's latest vote, since 1970.",
-      samples { $0.lastVote.map { ($0 - Timestamp(0)) / .seconds(1) } })
-    gauge(
-      "witan_member_clock_offset_seconds", "The amount by which a member's clock is ahead.",
-      samples { $0.clockOffset.map { $0 / .seconds(1) } })
-
-    let heaviest = senders.rates.filter { if case .machine = $0.owner { true } else { false } }
-      .prefix(10)
-    gauge("witan_client_cost_per_second", "The budget that a machine uses in a second.") {
-      for rates in heaviest {
-        $0.sample(rates.cost, [("machine", rates.owner.name)])
-      }
-    }
-    gauge("witan_client_bytes_per_second", "The bytes that such a machine sends in a second.") {
-      for rates in heaviest { $0.sample(rates.bytes, [("machine", rates.owner.name)]) }
-    }
-  }
-}
-
-extension Refusal {
-  fileprivate var label: String {
-    switch self {
-    case .busy: "busy"
-    case .expired: "expired"
-    case .stale: "stale"
-    case .forgotten: "forgotten"
-    case .tooLarge: "too_large"
-    case .notServing: "not_serving"
-    case .declined: "declined"
-    case .resultTooLong: "result_too_long"
-    case .notYetCertified: "not_yet_certified"
-    case .unprovable: "unprovable"
-    case .forbidden: "forbidden"
     }
   }
 }

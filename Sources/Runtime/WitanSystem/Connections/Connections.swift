@@ -6,7 +6,7 @@ package final class Connection {
   package let number: UInt64
   let socket: Int32
   package let channel: Channel
-  /// Identifies the machine at the other side.
+  /// The IPv4 address or IPv6 network of the other side.
   package let origin: UInt64
   /// Limits the frames with addresses, whose signatures are checked on the loop's thread.
   var addressFrames = Allowance(burst: 8, perSecond: 2)
@@ -49,7 +49,7 @@ package final class Connections {
   private var all: [UInt64: Connection] = [:]
   private var lastNumber: UInt64 = 0
   private var listener: Int32?
-  /// Connections with frames that were queued in this turn: they are sealed together at its end.
+  /// Connections with frames that were queued in this iteration: they are sealed together at its end.
   private var waiting: [Connection] = []
   private let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: 80 << 10, alignment: 64)
 
@@ -57,10 +57,10 @@ package final class Connections {
   static let handshakeTime: Micros = .seconds(5)
   /// The time after which a connection ends if the other machine acknowledges nothing.
   private static let silentSeconds: Int32 = 15
-  /// The number of times that a socket is read in one turn, so that no connection delays others.
-  private static let readsPerTurn = 4
+  /// The number of times that a socket is read in one iteration, so that no connection delays others.
+  private static let readsPerIteration = 4
 
-  /// Call ``flush()`` at the end of each turn.
+  /// Call ``flush()`` at the end of each iteration.
   package init(on loop: EventLoop) { self.loop = loop }
 
   deinit { buffer.deallocate() }
@@ -175,7 +175,7 @@ package final class Connections {
   // MARK: Bytes
 
   private func read(_ connection: Connection) {
-    for _ in 0..<Self.readsPerTurn where !connection.isClosed {
+    for _ in 0..<Self.readsPerIteration where !connection.isClosed {
       let count = witan_read(connection.socket, buffer.baseAddress, 64 << 10)
       guard count > 0 else {
         guard count == 0 || (witan_errno() != WITAN_EAGAIN && witan_errno() != WITAN_EINTR) else {
@@ -236,7 +236,7 @@ package final class Connections {
     waiting.append(connection)
   }
 
-  /// Sends the frames that were queued in this turn.
+  /// Sends the frames that were queued in this iteration.
   package func flush() {
     let connections = waiting
     waiting.removeAll(keepingCapacity: true)

@@ -7,7 +7,7 @@ import WitanText
 ///
 /// Other threads may call only ``submit(_:)``, ``performIfIdle(_:)`` and ``stop()``.
 package final class EventLoop: @unchecked Sendable {
-  // Unchecked: everything but the submissions is only used with `turn` held.
+  // Unchecked: everything but the submissions is only used with `lock` held.
 
   struct Readiness: OptionSet {
     let rawValue: Int32
@@ -24,14 +24,14 @@ package final class EventLoop: @unchecked Sendable {
   private let poller: OpaquePointer
   private let submissions = Mutex(Submissions())
   /// Held by the loop's thread unless it waits. The value is whether the loop runs.
-  private let turn = Mutex(false)
+  private let lock = Mutex(false)
   private var watchers: [Int32: (Readiness) -> Void] = [:]
   private var timers: [UInt64: (due: Micros, body: () -> Void)] = [:]
   private var lastTimer: UInt64 = 0
   /// No timer is due before this time.
   private var earliest: Micros?
-  /// Called at the end of each turn.
-  package var turnEnded: () -> Void = {}
+  /// Called at the end of each iteration.
+  package var iterationEnded: () -> Void = {}
 
   package init() throws(Diagnostic) {
     guard let poller = witan_poller_create() else {
@@ -58,7 +58,7 @@ package final class EventLoop: @unchecked Sendable {
   /// Runs work on the calling thread if the loop has nothing to do, which saves waking its thread.
   /// Returns whether it did.
   package func performIfIdle(_ work: () -> Void) -> Bool {
-    turn.withLockIfAvailable { isRunning in
+    lock.withLockIfAvailable { isRunning in
       guard isRunning, submissions.withLock(\.work.isEmpty) else { return false }
       let before = earliest
       work()
@@ -127,21 +127,21 @@ package final class EventLoop: @unchecked Sendable {
     var wait: Int32? = 0
     while let limit = wait {
       let count = witan_poller_wait(poller, &events, events.count, limit)
-      wait = turn.withLock { isRunning in
+      wait = lock.withLock { isRunning in
         isRunning = serve(events.prefix(count))
         return isRunning ? timeout : nil
       }
     }
   }
 
-  /// One turn. Returns false after the last one.
+  /// One iteration. Returns false after the last one.
   private func serve(_ events: ArraySlice<witan_event>) -> Bool {
-    // An earlier event of this turn may have closed the socket.
+    // An earlier event of this iteration may have closed the socket.
     for event in events { watchers[event.socket]?(Readiness(rawValue: event.readiness)) }
     let (work, isStopping) = submissions.withLock { (exchange(&$0.work, with: []), $0.isStopping) }
     for body in work { body() }
     fireTimers()
-    turnEnded()
+    iterationEnded()
     return !isStopping
   }
 }

@@ -18,7 +18,7 @@ package final class MemberConnections {
 
   package var book: AddressBook<Address>
   /// The origins at which members were last dialled or seen.
-  package private(set) var machines: Set<UInt64> = []
+  package private(set) var peerAddresses: Set<UInt64> = []
   private var origins: [ReplicaID: UInt64] = [:]
   /// Nil for a client.
   private let identity: ReplicaID?
@@ -44,7 +44,7 @@ package final class MemberConnections {
   package var isNeeded: () -> Bool = { true }
   /// Whether this node has sources. It then dials members only while it is one of them.
   package var follows = false
-  /// The addresses of an earlier run, as an answer. Some may be those of members that this run
+  /// The addresses from before a restart, as an answer. Some may be those of members that the node
   /// doesn't know yet.
   package var remembered: [UInt8] = []
   /// Nil before `start` and after `stop`.
@@ -252,7 +252,9 @@ package final class MemberConnections {
   }
 
   private func record(_ origin: UInt64, of replica: ReplicaID) {
-    if origins.updateValue(origin, forKey: replica) != origin { machines = Set(origins.values) }
+    if origins.updateValue(origin, forKey: replica) != origin {
+      peerAddresses = Set(origins.values)
+    }
   }
 
   /// Handles an event of a connection that either side has opened.

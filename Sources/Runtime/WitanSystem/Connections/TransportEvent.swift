@@ -4,9 +4,9 @@ import Witan
 public enum TransportEvent: Sendable {
   /// A frame, with the replica or connection that was authenticated as its source.
   case frame([UInt8], from: FrameSource)
-  /// A client has connected from the machine with this number. All clients of a machine share its
+  /// A client has connected from the address with this number. All clients of an address share its
   /// account.
-  case clientJoined(UInt64, machine: UInt64)
+  case clientJoined(UInt64, address: UInt64)
   /// The connection of a client has ended.
   case clientLeft(UInt64)
   case connected(ReplicaID)

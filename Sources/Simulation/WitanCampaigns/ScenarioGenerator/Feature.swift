@@ -120,7 +120,7 @@ package enum Feature: String, CaseIterable, Sendable {
   case slowWork = "slow-work"
   /// Even small blocks are proposed by digest, as under load.
   case digests
-  /// Even small checkpoints are stored as runs, as under load.
+  /// Even small checkpoints are stored as deltas, as under load.
   case runs
   /// The state has hundreds of pages, which some replica has to fetch.
   case largeState = "large-state"
@@ -263,7 +263,7 @@ extension Scenario {
     case .slowWork:
       return saveTime != nil || queryTime != nil || solverTime != nil || executionTime != nil
     case .digests: return digestThreshold < Parameters().digestThreshold
-    case .runs: return runThreshold < Parameters().runThreshold
+    case .runs: return deltaThreshold < Parameters().deltaThreshold
     case .longAbsence: return faults.count { $0.feature == .governance } >= Bounds.lineage
     default: return faults.contains { $0.feature == feature }
     }

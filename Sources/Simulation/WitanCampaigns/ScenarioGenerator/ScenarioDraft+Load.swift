@@ -96,7 +96,7 @@ extension ScenarioDraft {
   /// slow to simulate.
   mutating func drawThresholds(_ draw: inout Draw) {
     if draw.chance(profile.share(of: .digests)) { scenario.digestThreshold = 0 }
-    if draw.chance(profile.share(of: .runs)) { scenario.runThreshold = draw.integer(in: 0...2) }
+    if draw.chance(profile.share(of: .runs)) { scenario.deltaThreshold = draw.integer(in: 0...2) }
   }
 
   /// One or two short floods of a stranger, whose frames take time.

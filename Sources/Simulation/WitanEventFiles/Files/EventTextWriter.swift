@@ -8,9 +8,9 @@ final class EventTextWriter: EventTarget {
   private let lines: EventLines
   private var pending: [UInt8] = []
 
-  init(_ file: ClaimedFile, as format: EventFormat) {
+  init(_ file: ClaimedFile, as format: EventFormat, of catalogue: EventCatalogue) {
     self.file = file
-    lines = EventLines(format)
+    lines = EventLines(format, of: catalogue)
     pending = Array((lines.header ?? "").utf8)
   }
 

@@ -5,7 +5,7 @@ import WitanText
 /// Writes events to a file in any `EventFormat`.
 ///
 /// ```swift
-/// let writer = try EventWriter(path: "run.sqlite")
+/// let writer = try EventWriter(path: "run.sqlite", of: .rollup)
 /// try run.complete { writer.write($0) }
 /// try writer.finish()
 /// ```
@@ -15,23 +15,26 @@ public final class EventWriter {
   /// The first error. Nothing is written after it.
   public private(set) var failure: Diagnostic?
   private let path: String
+  private let catalogue: EventCatalogue
   /// Nil after the end.
   private var target: (any EventTarget)?
   private var latest: Micros = 0
 
   /// Creates a file, replacing a file of events at the same path. Refuses to replace any other
   /// file, and one that is being written. The format follows from the extension unless it is given.
-  /// `command` is recorded in a database.
+  /// `catalogue` must have all kinds that are written. `command` is recorded in a database.
   public init(
-    path: String, as format: EventFormat? = nil, command: String? = nil
+    path: String, of catalogue: EventCatalogue = .replicas, as format: EventFormat? = nil,
+    command: String? = nil
   ) throws(Diagnostic) {
     self.path = path
+    self.catalogue = catalogue
     let format = if let format { format } else { try EventFormat(of: path) }
     let file = try ClaimedFile(path) { () throws(Diagnostic) in try Self.check(path) }
     target =
       switch format {
-      case .sqlite: try EventTableWriter(file, command: command)
-      case .jsonLines, .csv: EventTextWriter(file, as: format)
+      case .sqlite: try EventTableWriter(file, of: catalogue, command: command)
+      case .jsonLines, .csv: EventTextWriter(file, as: format, of: catalogue)
       }
   }
 
@@ -54,6 +57,11 @@ public final class EventWriter {
           throw Diagnostic(
             path, problem: "an event at \(event.time) came after one at \(latest)",
             remedy: "sort events before they are written")
+        }
+        guard catalogue.contains(event.kind) else {
+          throw Diagnostic(
+            path, problem: "the writer's catalogue lacks the kind \(event.kind.rawValue)",
+            remedy: "give the writer the catalogue of the study that made the events")
         }
         latest = event.time
       }

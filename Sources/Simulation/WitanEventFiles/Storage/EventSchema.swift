@@ -9,7 +9,9 @@ enum EventSchema {
   static let applicationID: Int64 = 0x5754_4e45
   static let version: Int64 = 2
 
-  static func prepare(_ database: SQLite, command: String?) throws(Diagnostic) {
+  static func prepare(_ database: SQLite, for catalogue: EventCatalogue, command: String?)
+    throws(Diagnostic)
+  {
     try database.run("PRAGMA page_size = 8192")
     try database.run("PRAGMA auto_vacuum = NONE")
     // Like the text formats, the file isn't synced: its command makes it again.
@@ -30,7 +32,9 @@ enum EventSchema {
         kind INTEGER PRIMARY KEY, event_type TEXT NOT NULL, value TEXT, detail TEXT, extra TEXT)
       """)
     // Messages are nine of ten events, and aren't worth an index.
-    try database.run("CREATE INDEX by_kind ON log (kind) WHERE kind NOT IN (10, 12, 18, 79, 80)")
+    try database.run(
+      "CREATE INDEX by_kind ON log (kind) WHERE kind NOT BETWEEN 48 AND 55 AND kind NOT IN (79, 80)"
+    )
     try database.run("CREATE TABLE recording (ended INTEGER, command TEXT)")
     try database.run(
       "INSERT INTO recording VALUES (NULL, ?1)", [command.map(SQLite.Value.text) ?? .null])
@@ -42,8 +46,8 @@ enum EventSchema {
         log.extra AS extra
       FROM log JOIN kinds ON kinds.kind = log.kind ORDER BY log.id
       """)
-    for kind in EventKind.allCases {
-      let layout = kind.layout
+    for kind in catalogue.kinds {
+      let layout = catalogue[kind]
       // Unnamed fields are NULL.
       try database.run(
         "INSERT INTO kinds VALUES (?1, ?2, nullif(?3, ''), nullif(?4, ''), nullif(?5, ''))",
@@ -66,7 +70,7 @@ enum EventSchema {
     guard let time = row.whole(1), let code = row.whole(2) else {
       throw database.unreadable("event \(row.integer(0)) has no time or no kind")
     }
-    guard let kind = UInt8(exactly: code).flatMap(EventKind.init) else {
+    guard let kind = UInt8(exactly: code).map(EventKind.init), EventKinds.all.contains(kind) else {
       throw database.unreadable(
         "event \(row.integer(0)) is of kind \(code), which this version of Witan doesn't know")
     }

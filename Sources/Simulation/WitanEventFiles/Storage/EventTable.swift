@@ -101,7 +101,7 @@ extension EventTable {
     let rows = try database.statement(
       """
       SELECT id, time_us, kind, slot, actor, subject, value, detail, extra FROM log
-      WHERE id > ?1 AND id <= ?2 AND (?3 IS NULL OR kind NOT IN (10, 12, 18, 79, 80)
+      WHERE id > ?1 AND id <= ?2 AND (?3 IS NULL OR kind NOT BETWEEN 48 AND 55 AND kind NOT IN (79, 80)
         OR subject = ?3 OR actor = ?3)
       ORDER BY id LIMIT ?4
       """)
@@ -138,11 +138,11 @@ extension EventTable {
     in range: ClosedRange<Int64>, matching filter: EventFilter, limit: Int = .max
   ) throws(Diagnostic) -> [Row] {
     var events: [Row] = []
-    for kind in EventKind.allCases where filter.kinds.contains(kind) {
+    for kind in filter.kinds.members {
       let rows = try database.statement(
         """
         SELECT id, time_us, kind, slot, actor, subject, value, detail, extra FROM log
-        WHERE kind = ?1 AND kind NOT IN (10, 12, 18, 79, 80) AND id BETWEEN ?2 AND ?3
+        WHERE kind = ?1 AND kind NOT BETWEEN 48 AND 55 AND kind NOT IN (79, 80) AND id BETWEEN ?2 AND ?3
         ORDER BY id DESC
         """)
       defer { rows.reset() }

@@ -4,6 +4,7 @@ import WitanText
 
 /// Writes events to a database, in batches that readers see at once.
 final class EventTableWriter: EventTarget {
+  private let catalogue: EventCatalogue
   /// Keeps other writers away.
   private let file: ClaimedFile
   private let database: SQLite
@@ -14,11 +15,12 @@ final class EventTableWriter: EventTarget {
 
   private static let batch = 1 << 16
 
-  init(_ file: ClaimedFile, command: String?) throws(Diagnostic) {
+  init(_ file: ClaimedFile, of catalogue: EventCatalogue, command: String?) throws(Diagnostic) {
     self.file = file
     for ending in ["-wal", "-shm", "-journal"] { witan_unlink(file.path + ending) }
     database = try SQLite(path: file.path, isReadOnly: false)
-    try EventSchema.prepare(database, command: command)
+    self.catalogue = catalogue
+    try EventSchema.prepare(database, for: catalogue, command: command)
   }
 
   func write(_ events: ArraySlice<Event>) throws(Diagnostic) {
@@ -47,7 +49,7 @@ final class EventTableWriter: EventTarget {
       "INSERT INTO log VALUES (NULL, ?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8)")
     for event in pending {
       defer { insert.reset() }
-      let cells = event.cells
+      let cells = event.cells(of: catalogue[event.kind])
       insert.bind(Int64(bitPattern: event.time.rawValue), at: 1)
       insert.bind(event.sequence.map { Int64(bitPattern: $0.rawValue) }, at: 2)
       insert.bind(Int64(event.kind.rawValue), at: 3)

@@ -43,7 +43,7 @@ extension Lab {
       "faults": .list(FaultForm.all) {
         ["name": .string($0.name), "example": .string($0.usage), "help": .string($0.help)]
       },
-      "kinds": .strings(EventKind.allCases.map(\.name)),
+      "kinds": .strings(laboratory.study.events.names),
     ]
   }
 
@@ -181,12 +181,13 @@ extension Lab {
     ) { [self] arguments in
       let given = arguments["filter"].members.map { ($0.key, $0.value.string ?? $0.value.text) }
       let events = try run(arguments).read(
-        [Self.filter(given)], skipping: arguments.count("offset"), limit: arguments.count("limit"))
+        [self.filter(given)], skipping: arguments.count("offset"), limit: arguments.count("limit"))
       return .list(events) { event in
         [
           "timeMillis": .millis(event.time),
           "slot": .optional(event.sequence) { .unsigned($0.rawValue) },
-          "kind": .string(event.kind.name), "nodes": .string(event.parties),
+          "kind": .string(laboratory.study.events[event.kind].name),
+          "nodes": .string(event.parties),
           "details": .string(event.particulars(in: laboratory.study)),
         ]
       }
@@ -195,10 +196,12 @@ extension Lab {
 
   private static let filters = ["kind", "slot", "validator"]
 
-  private static func filter(_ given: [(name: String, text: String)]) throws -> EventFilter {
+  private func filter(_ given: [(name: String, text: String)]) throws -> EventFilter {
     var options = EventsOptions()
-    for (name, text) in given where filters.contains(name) && !text.isEmpty {
-      let parameter = EventsOptions.parameters.first { $0.syntax.name == name }
+    for (name, text) in given where Self.filters.contains(name) && !text.isEmpty {
+      let parameter = EventsOptions.parameters(for: laboratory.study.events).first {
+        $0.syntax.name == name
+      }
       try parameter?.parse(text, into: &options, calling: "\(name) \(text.quoted)")
     }
     return options.filter

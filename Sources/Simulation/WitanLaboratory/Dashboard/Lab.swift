@@ -21,7 +21,7 @@ package final class Lab: Sendable {
   private let program: Program
   private let state = Mutex(State())
   /// A question may load all events of a file, so only one is answered at a time.
-  private let turn = Mutex(())
+  private let lock = Mutex(())
 
   /// The oldest run is deleted to make room for a new one.
   private static let limit = (kept: 24, running: 2)
@@ -89,7 +89,7 @@ package final class Lab: Sendable {
       let isText = path.hasSuffix(".csv")
       let file = bytes == nil && !isText ? path : "\(folder)/events.sqlite"
       if isText {
-        try Self.convert(bytes ?? TextFile.readBytes(path, limit: 1 << 30), named: title, to: file)
+        try convert(bytes ?? TextFile.readBytes(path, limit: 1 << 30), named: title, to: file)
       } else if let bytes {
         try TextFile.write(bytes, to: file)
       }
@@ -100,14 +100,15 @@ package final class Lab: Sendable {
     }
   }
 
-  private static func convert(_ csv: [UInt8], named title: String, to file: String) throws {
+  private func convert(_ csv: [UInt8], named title: String, to file: String) throws {
     let rows = String(decoding: csv, as: UTF8.self).split(whereSeparator: \.isNewline)
-    let events = rows.dropFirst().compactMap(EventLines.event)
+    let events = EventLines(.csv, of: laboratory.study.events).events(inRows: rows.dropFirst())
+      .compactMap(\.self)
     guard !events.isEmpty, events.count == rows.count - 1 else {
       throw Diagnostic(
         "it isn't a table of events", remedy: "give a file that Witan wrote", in: title)
     }
-    let writer = try EventWriter(path: file)
+    let writer = try EventWriter(path: file, of: laboratory.study.events)
     writer.write(events[...])
     try writer.finish()
   }
@@ -123,6 +124,6 @@ package final class Lab: Sendable {
 
   /// Runs a short command of `witan` in this process, and returns its JSON.
   package func ask(_ arguments: [String]) throws -> JSON {
-    try turn.withLock { _ in try program.json(of: arguments) }
+    try lock.withLock { _ in try program.json(of: arguments) }
   }
 }

@@ -159,12 +159,10 @@ package final class LabRun: Sendable {
     for event in batch where !isCancelled.load(ordering: .relaxed) {
       state.report?.add(event)
       state.end = event.time
-      if event.kind == .slotEnd || event.kind == .decided {
-        state.slots = max(state.slots, event.sequence?.rawValue ?? 0)
-      }
-      let number =
-        event.kind == .decided
-        ? event.sequence?.rawValue ?? 0 : event.kind == .pendingBlock ? event.value : 0
+      let height = event.sequence?.rawValue ?? 0
+      let (slot, number) =
+        event.kind == .decided ? (height, height) : laboratory.study.progress(of: event)
+      state.slots = max(state.slots, slot)
       if number > state.heights.last?.number ?? 0 { state.heights.append((event.time, number)) }
     }
     shared.withLock { [state] in $0 = state }

@@ -17,9 +17,9 @@ extension Event {
   /// The event's fields: `relayed by 3, 2 hops`.
   package func particulars(in study: any Study) -> String {
     if case .faultProved(let conviction) = content { return conviction.words }
-    let layout = kind.layout
+    let layout = study.events[kind]
     var parts: [String] = []
-    if let name = layout.value, !isFromNobody, !isEmptyMessage {
+    if let name = layout.value, !isAbsent(name) {
       parts.append(Self.words(name, value))
     }
     if let name = layout.detail {
@@ -30,13 +30,11 @@ extension Event {
     return parts.filter { !$0.isEmpty }.joined(separator: ", ")
   }
 
-  /// Whether no peer relayed the message.
-  private var isFromNobody: Bool {
-    kind.layout.value == "relayed_by" && value == UInt64(NodeID.noNode.rawValue)
+  /// Whether the value with this name says that no peer relayed a message, or that the message isn't
+  /// about a block.
+  private func isAbsent(_ name: String) -> Bool {
+    name == "relayed_by" ? value == UInt64(NodeID.noNode.rawValue) : name == "digest" && value == 0
   }
-
-  /// Whether the message isn't about a block.
-  private var isEmptyMessage: Bool { kind.layout.value == "digest" && value == 0 }
 
   private static func words(_ name: String, _ number: UInt64) -> String {
     switch name {
@@ -51,20 +49,15 @@ extension Event {
     return name == "hops" ? number.counted("hop") : "\(name) \(Human.count(number))"
   }
 
-  package var style: TextStyle? {
+  package func style(in study: any Study) -> TextStyle? {
     switch kind {
-    case .pendingBlock, .provenBlock, .finalisedBlock, .l1Finalized, .nodeOnline: .good
-    case .nodeOffline, .callRefused, .slashed, .equivocationSeen, .l1Reorganised: .bad
     case .executed, .machineStarted, .machineResumed, .checkpointStable, .stateInstalled: .good
-    case .machineDied, .machineHalted, .faultProved, .proposalRefused, .stateDiverged,
-      .violationFound:
+    case .machineDied, .machinePaused, .faultProved, .proposalRefused, .stateDiverged,
+      .violationFound, .slashed:
       .bad
     case .messageLost, .messageRefused, .leaderSuspected, .faultPlanned: .doubtful
-    case .viewEntered, .epochEntered: .strong
-    case .l1Submission: detail == 0 ? .good : .bad
-    case .messageDropped, .partitionChanged: .doubtful
-    case .epochStart, .slotStart, .simulationStart, .simulationEnd: .strong
-    default: nil
+    case .viewEntered, .epochEntered, .simulationStart, .simulationEnd: .strong
+    default: study.style(of: self)
     }
   }
 }

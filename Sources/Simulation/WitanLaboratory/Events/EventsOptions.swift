@@ -28,28 +28,30 @@ package struct EventsOptions: Sendable {
 
   package init() {}
 
-  package static let parameters: [Parameter<EventsOptions>] = [
-    .operand(\.file, .file, isRequired: true, "a .sqlite file of events"),
-    .option("slot", \.slots, .slots, "slot or range of slots: 5 or 5..9"),
-    .option(
-      "validator", \.validator, .integer(0...UInt32.max - 1), "validator whose view is shown"),
-    .option("at", \.instant, .duration(), "time of the view (default: the end)"),
-    .option("from", \.start, .duration(), "start of the time range"),
-    .option("until", \.end, .duration(), "end of the time range"),
-    .repeatable("kind", \.kinds, .eventKind, "kind of events, like BLOCK_PROPOSED"),
-    .option(
-      "epoch", \.epoch, .integer(0...UInt64.max), "epoch of a validator's summary"),
-    .option(
-      "against", \.comparison, .comparison,
-      "compare a validator's attestations with those of another one, or of all"),
-    .option(
-      "count", \.limit, .integer(0...1_000_000_000),
-      "number of lines, 0 for all (default: 50)"),
-    .option("offset", \.offset, .integer(0...1_000_000_000), "number of lines to skip"),
-    .flag("follow", \.follows, "print new events until the recording ends"),
-    .option("format", \.format, .oneOf(), "format of an export"),
-    .option("out", \.out, .file, "file for an export (default: standard output)"),
-  ]
+  package static func parameters(for catalogue: EventCatalogue) -> [Parameter<EventsOptions>] {
+    [
+      .operand(\.file, .file, isRequired: true, "a .sqlite file of events"),
+      .option("slot", \.slots, .slots, "slot or range of slots: 5 or 5..9"),
+      .option(
+        "validator", \.validator, .integer(0...UInt32.max - 1), "validator whose view is shown"),
+      .option("at", \.instant, .duration(), "time of the view (default: the end)"),
+      .option("from", \.start, .duration(), "start of the time range"),
+      .option("until", \.end, .duration(), "end of the time range"),
+      .repeatable("kind", \.kinds, .kind(in: catalogue), "kind of events, like BLOCK_PROPOSED"),
+      .option(
+        "epoch", \.epoch, .integer(0...UInt64.max), "epoch of a validator's summary"),
+      .option(
+        "against", \.comparison, .comparison,
+        "compare a validator's attestations with those of another one, or of all"),
+      .option(
+        "count", \.limit, .integer(0...1_000_000_000),
+        "number of lines, 0 for all (default: 50)"),
+      .option("offset", \.offset, .integer(0...1_000_000_000), "number of lines to skip"),
+      .flag("follow", \.follows, "print new events until the recording ends"),
+      .option("format", \.format, .oneOf(), "format of an export"),
+      .option("out", \.out, .file, "file for an export (default: standard output)"),
+    ]
+  }
 }
 
 extension EventsOptions {
@@ -109,10 +111,12 @@ extension ValueKind where Value == ClosedRange<UInt32> {
 }
 
 extension ValueKind where Value == EventKind {
-  fileprivate static let eventKind = ValueKind(
-    placeholder: "KIND", candidates: .words(EventKind.allCases.map { Candidate($0.name) }),
-    parse: { (text) throws(Diagnostic) in try EventKind(named: text) },
-    format: { $0.name })
+  fileprivate static func kind(in catalogue: EventCatalogue) -> ValueKind {
+    ValueKind(
+      placeholder: "KIND", candidates: .words(catalogue.names.map { Candidate($0) }),
+      parse: { (text) throws(Diagnostic) in try catalogue.kind(named: text) },
+      format: { catalogue[$0].name })
+  }
 }
 
 extension ValueKind where Value == NodeID {

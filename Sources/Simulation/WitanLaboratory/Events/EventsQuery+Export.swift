@@ -12,8 +12,10 @@ extension EventsQuery {
     let reader = try EventReader(path: file, matching: filters)
     // Read first, so that an error doesn't cost an existing file.
     var events = try reader.next()
-    let writer = try options.out.map { try EventWriter(path: $0, as: options.format) }
-    let lines = EventLines(options.format ?? .jsonLines)
+    let writer = try options.out.map {
+      try EventWriter(path: $0, of: study.events, as: options.format)
+    }
+    let lines = EventLines(options.format ?? .jsonLines, of: study.events)
     if writer == nil, let header = lines.header { output.write(header) }
     var window = LineWindow(options, output)
     while true {

@@ -12,12 +12,12 @@ extension EventsQuery {
     var steps: [Event] = []
     let slot = options.slots.flatMap { $0.count == 1 ? $0.lowerBound : nil }
     let filters = [
-      EventFilter(Monitor.sources.union(.key), slots: options.slots),
+      EventFilter(Monitor.sources.union(.stagesOfBlock), slots: options.slots),
       EventFilter([.machinePresent]),
     ]
     try readEvents(filters) { event in
       monitor.record(event)
-      if event.slot == slot, EventKinds.key.contains(event.kind) { steps.append(event) }
+      if event.slot == slot, EventKinds.stagesOfBlock.contains(event.kind) { steps.append(event) }
     }
     if let slot, steps.isEmpty {
       throw Diagnostic("it has no block \(slot)", remedy: "leave out --slot to list all", in: file)
@@ -29,7 +29,7 @@ extension EventsQuery {
       return window.finish(output)
     }
     let round: [Fact] = rounds.first?.facts ?? []
-    output.record((round + [Fact("events", .array(steps.map(\.json)))]).json)
+    output.record((round + [Fact("events", .array(steps.map(study.events.json)))]).json)
     output.table(TextTable(records: rounds.map(\.facts)))
     if !rounds.isEmpty { output.line() }
     show(steps, monitor.roster)
@@ -42,7 +42,8 @@ extension EventsQuery {
       table.append(
         .init("+\(Human.decimal(Double(since.rawValue) / 1e3, places: 3)) ms", .faint),
         .init(roster.label(of: event.actor), .hue(Int(event.actor.rawValue))),
-        .init(event.kind.name, event.style), .init(event.particulars(in: study), .faint))
+        .init(study.events[event.kind].name, event.style(in: study)),
+        .init(event.particulars(in: study), .faint))
     }
     output.table(table, indent: 2)
   }

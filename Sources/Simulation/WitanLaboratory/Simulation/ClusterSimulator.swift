@@ -24,7 +24,7 @@ struct ClusterSimulator: Simulator {
     "reserve", "exclusive", "start", "delivery", "save-time", "query-time", "undecided",
     "wrong-solvers",
     "administrators", "approvers", "large-values", "sustain", "epoch", "budget", "digest-threshold",
-    "run-threshold", "horizon", "sessions", "first-height", "first-view", "first-time",
+    "delta-threshold", "horizon", "sessions", "first-height", "first-view", "first-time",
   ]
   let initial = SimulateOptions()
   var parameters: [Parameter<SimulateOptions>] { SimulateOptions.parameters(in: laboratory) }

@@ -43,7 +43,8 @@ struct ReplicaView {
         .init(cluster.label(of: machine), .hue(machine)), .init(status.text, status.style),
         .init("\(replica.view)\(replica.phase == .active ? "" : " (changing)")"),
         .init("\(replica.currentLeader)"), .init("\(replica.executed)"),
-        .init("\(replica.stableSequence)"), .init("\(cluster.waitingRequests(at: machine))"),
+        .init("\(replica.stableSequence)"),
+        .init("\(cluster.machines[machine].host.waitingRequests)"),
         .init(Human.time(replica.viewTimeout)), .init((shown + more).joined(separator: ", ")),
       ]
       table.append(row)
@@ -57,9 +58,9 @@ struct ReplicaView {
     let status = status(of: machine)
     let isActive = replica.phase == .active
     let block = replica.lastBlock.hex
-    let state = cluster.stateRoots[machine].hex
+    let state = cluster.machines.stateRoots[machine].hex
     let stable = replica.stableSequence
-    let waiting = cluster.waitingRequests(at: machine)
+    let waiting = cluster.machines[machine].host.waitingRequests
     let unreachable = unreachable(from: machine)
     let convicted = Set(replica.gatheredEvidence.map(\.culprit)).sorted().map { "\($0)" }
     return [
@@ -67,7 +68,7 @@ struct ReplicaView {
         "replica", .string(label), "replica",
         label + (status.text.isEmpty ? "" : ", \(status.text)"), status.style),
       Fact("machine", .count(machine)),
-      Fact("standing", .string(cluster.standing(of: machine).rawValue)),
+      Fact("standing", .string(cluster.machines[machine].state.rawValue)),
       Fact("adversaries", .strings(scenario.roles(of: cluster.name(of: machine)))),
       Fact("byzantine", .bool(cluster.corrupted.contains(machine))),
       Fact("epoch", .unsigned(replica.epoch.rawValue)),
@@ -134,20 +135,21 @@ struct ReplicaView {
   private func unreachable(from machine: Int) -> [String] {
     machines.filter { $0 != machine }.compactMap { other in
       let label = cluster.label(of: other)
-      if cluster.standing(of: other) == .down { return "\(label) (down)" }
+      if cluster.machines[other].state == .down { return "\(label) (down)" }
       let isConnected =
-        cluster.carries(from: machine, to: other) && cluster.carries(from: other, to: machine)
+        cluster.fabric.carries(from: machine, to: other)
+        && cluster.fabric.carries(from: other, to: machine)
       return isConnected ? nil : label
     }
   }
 
   private func status(of machine: Int) -> (text: String, style: TextStyle?) {
-    switch cluster.standing(of: machine) {
+    switch cluster.machines[machine].state {
     case .running:
       guard cluster.corrupted.contains(machine) else { return ("", nil) }
       let roles = scenario.roles(of: cluster.name(of: machine))
       return (roles.isEmpty ? "Byzantine" : roles.joined(separator: ", "), .doubtful)
-    case .halted: return ("halted", .doubtful)
+    case .paused: return ("paused", .doubtful)
     case .down: return ("down", .bad)
     }
   }

@@ -7,7 +7,7 @@ import WitanText
 extension RunReport {
   /// The behaviour of a faulty replica, and its consequences.
   func facts(of culprit: Run.Culprit) -> [Fact] {
-    let counts = run.cluster.misbehaviour(of: culprit.machine)
+    let counts = run.cluster.machines[culprit.machine].misbehaviour
     let roles = scenario.roles(of: culprit.name)
     let actions: [(name: String, count: UInt64, text: String)] = [
       ("injected", counts.fabricated, "injected"), ("withheld", counts.withheld, "withheld"),

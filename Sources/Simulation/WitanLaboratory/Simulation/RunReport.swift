@@ -86,7 +86,7 @@ struct RunReport {
       Fact(
         "wallMillis", .number(wallMillis), "wall time", Human.time(nanoseconds: wallMillis * 1e6)),
       Fact("digest", .string(statistics.digest.hex), "digest"),
-      Fact("stateRoots", .strings(cluster.stateRoots.map(\.hex))),
+      Fact("stateRoots", .strings(cluster.machines.stateRoots.map(\.hex))),
       Fact("rewards", .optional(rewards) { .array($0.map(\.json)) }),
       Fact("culprits", .array(run.culprits.map { facts(of: $0).json })),
       Fact("violations", .array(judgement.violations.map(json))),

@@ -58,7 +58,7 @@ struct ScenarioRequest {
     scenario.judge = factors.reduce(1.0) { $0 * Double($1) } <= 4_000 ? .real : .simulated
   }
 
-  /// Assigns the adversaries in turns to the first replicas, which lead first.
+  /// Assigns the adversaries round-robin to the first replicas, which lead first.
   private mutating func assignAdversaries() throws {
     var names = ["silent"]
     if case .names(let given) = options.adversaries { names = given }

@@ -61,7 +61,7 @@ struct SimulateOptions: Sendable {
         "number of Byzantine replicas; default: one for each --adversary"),
       .option(
         "adversary", \.adversaries, .adversaries,
-        "behaviour of the Byzantine replicas, in turns, by default silent; \"list\" explains all"
+        "behaviour of the Byzantine replicas, one each, by default silent; \"list\" explains all"
       ),
       .repeatable(
         "partition", \.partitions, .partition,

@@ -159,7 +159,7 @@ extension TraceEntry {
     switch event.content {
     case .machineStarted(let earlierStarts):
       return Self(event, "✓", "restarts", "start \(earlierStarts &+ 1)", .good)
-    case .machineHalted: return Self(event, "✗", "pauses", "", .bad)
+    case .machinePaused: return Self(event, "✗", "pauses", "", .bad)
     case .machineResumed: return Self(event, "✓", "resumes", "", .good)
     case .machineDied(.refused):
       return Self(event, "✗", "stays down", "its program or disk doesn't fit", .bad)

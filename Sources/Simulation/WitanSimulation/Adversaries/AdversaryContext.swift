@@ -74,12 +74,12 @@ public struct AdversaryContext: Sendable {
 
   /// The machine isn't changed. It is `inout` since the compiler would copy it otherwise.
   init(
-    of machine: inout Machine, at index: Int, homes: [[Int]], now: Micros, genesis: Genesis,
+    of machine: inout Machine, draw: Draw, homes: [[Int]], now: Micros, genesis: Genesis,
     application: SimulatedApplication = .store, hasClaims: Bool = false,
     coalition: consuming Coalition
   ) {
     self.init(
-      machine: index, replica: machine.host.engine.replica, draw: machine.adversaryDraw,
+      machine: machine.index, replica: machine.host.engine.replica, draw: draw,
       homes: homes, now: now, genesis: genesis, application: application, hasClaims: hasClaims,
       coalition: coalition)
     lastDecision = machine.host.decision(at: executed)

@@ -43,7 +43,10 @@ struct StoreWorkload: Workload {
   private func mixedRead(of client: Int, in run: inout Run) -> ClientCall? {
     let key = run.draw.integer(in: Script.keys)
     let owner =
-      run.draw.pick([run.cluster.key(of: client), run.cluster.key(of: 0), PublicKey()])
+      run.draw.pick([
+        run.cluster.clients[client].signer.publicKey, run.cluster.clients[0].signer.publicKey,
+        PublicKey(),
+      ])
       ?? PublicKey()
     let block = run.certified > 0 && run.draw.chance(0.4) ? run.recentlyCertified() : nil
     var range: RowRange

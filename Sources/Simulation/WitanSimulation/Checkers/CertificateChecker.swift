@@ -45,10 +45,10 @@ package struct CertificateChecker: Checker {
     guard case .report(let report) = observation.event else { return }
     switch report {
     case .decided(let certificate, let header):
-      // The specification's rules cover the signers of all certificates. Signatures are checked in
-      // turns.
-      let hasTurn = certificate.sequence.rawValue % UInt64(context.names.count) == observation.node
-      if hasTurn || certificate.sequence > decided { check(certificate, header, observation) }
+      // The specification's rules cover the signers of all certificates. Signatures are checked by one
+      // machine each.
+      let isChosen = certificate.sequence.rawValue % UInt64(context.names.count) == observation.node
+      if isChosen || certificate.sequence > decided { check(certificate, header, observation) }
       decided = max(decided, certificate.sequence)
     case .stable(let certificate): check(certificate, observation)
     case .enteredEpoch(let epoch, let members):

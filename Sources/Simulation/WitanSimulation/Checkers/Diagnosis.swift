@@ -58,7 +58,7 @@ private struct Inspection {
       parts.append("\(Self.names(nodes, in: cluster)) \(nodes.count == 1 ? "is" : "are") \(text)")
     }
     add(cluster.machines.indices.filter { cluster.machines[$0].state == .down }, "down")
-    add(cluster.machines.indices.filter { cluster.machines[$0].state == .paused }, "halted")
+    add(cluster.machines.indices.filter { cluster.machines[$0].state == .paused }, "paused")
     add(cluster.faulty.filter { cluster.machines[$0].isUp }, "faulty")
     let cutOff = correct.filter {
       cluster.machines[$0].state == .running && !connections.core.contains($0)

@@ -31,7 +31,7 @@ struct Connections: Sendable {
     }
     func grown(_ group: [Int]) -> [Int] {
       live.reduce(into: group) { group, node in
-        if group.allSatisfy({ $0 != node && Self.areConnected($0, node, in: cluster) }) {
+        if group.allSatisfy({ $0 != node && cluster.fabric.connects($0, node) }) {
           group.append(node)
         }
       }
@@ -40,7 +40,7 @@ struct Connections: Sendable {
     var most: VotingPower = 0
     // With cuts between groups, the neighbours of any member of a group are the group.
     for first in live {
-      let near = live.filter { $0 == first || Self.areConnected(first, $0, in: cluster) }
+      let near = live.filter { $0 == first || cluster.fabric.connects(first, $0) }
       guard power(of: near) > most else { continue }
       let group = grown([first])
       if power(of: group) > most {
@@ -52,7 +52,7 @@ struct Connections: Sendable {
     // With one-way or partial cuts, the greedy search may have chosen the wrong members.
     if !members.quorum.isReached(by: most), members.quorum.isReached(by: power(of: live)) {
       let heard = live.map { node in
-        NodeSet(live.filter { $0 == node || Self.areConnected($0, node, in: cluster) })
+        NodeSet(live.filter { $0 == node || cluster.fabric.connects($0, node) })
       }
       let circles = Dictionary(grouping: live.indices) { heard[$0] }.map { heard, indices in
         let nodes = indices.map { live[$0] }
@@ -66,11 +66,6 @@ struct Connections: Sendable {
     }
     self.core = NodeSet(core)
     self.power = most
-  }
-
-  /// Whether messages between two nodes get through in both directions.
-  static func areConnected(_ a: Int, _ b: Int, in cluster: Cluster) -> Bool {
-    cluster.fabric.network.carries(from: a, to: b) && cluster.fabric.network.carries(from: b, to: a)
   }
 
   /// Whether a quorum of correct members is connected.
@@ -96,9 +91,12 @@ package enum NoProgressReason: Hashable, Sendable, CustomStringConvertible {
     let quorum = connections.members.quorum
     let power = connections.members.power(of: Set(cluster.faulty.map(cluster.name(of:))))
     // Members that lost their journal count as faulty until they vote again.
-    let voters = connections.core.filter(cluster.isFit)
-    let misled = cluster.misled(among: connections.core)
-    let sound = voters.filter { !misled.contains($0) }.map(cluster.name(of:))
+    let voters = connections.core.filter { cluster.machines[$0].isFit }
+    // Some have a bug, or are bound to a wrong vote for a checkpoint that none has seen certified.
+    let stable = connections.core.map { cluster.replica(at: $0).stableSequence }.max() ?? 0
+    let sound = voters.filter {
+      cluster.machines[$0].bug == nil && cluster.machines[$0].lastWrongVote <= stable
+    }.map(cluster.name(of:))
     let voting = connections.members.power(of: voters.map(cluster.name(of:)))
     if power > quorum.faultBound {
       self = .tooManyFaulty(power, bound: quorum.faultBound)
@@ -119,14 +117,5 @@ package enum NoProgressReason: Hashable, Sendable, CustomStringConvertible {
       "faulty members weigh \(power); the network tolerates \(bound)"
     case .split: "bugs have left no quorum that can vote for one state"
     }
-  }
-}
-
-extension Cluster {
-  /// Those of some machines that have a bug, or are bound to a wrong vote for a checkpoint that
-  /// none of them has seen certified.
-  func misled(among nodes: NodeSet) -> NodeSet {
-    let stable = nodes.map { replica(at: $0).stableSequence }.max() ?? 0
-    return NodeSet(nodes.filter { machines[$0].bug != nil || machines[$0].lastWrongVote > stable })
   }
 }

@@ -62,7 +62,7 @@ package struct Oracle: Sendable {
   /// needs.
   package init(watching cluster: inout Cluster) {
     self.init(CheckerContext(of: cluster))
-    corruptions = cluster.attackers.changes
+    corruptions = cluster.fabric.byzantine.changes
     cluster.watch.formUnion(Self.watch)
     cluster.beginConformance()
   }
@@ -116,7 +116,7 @@ package struct Oracle: Sendable {
   /// Processes all new observations of a cluster, and inspects its replicas now and then.
   package mutating func watch(_ cluster: inout Cluster) {
     guard cluster.hasObservations else { return }
-    cluster.takeObservations(into: &observations)
+    cluster.fabric.log.take(into: &observations)
     watch(observations, in: &cluster)
   }
 
@@ -130,8 +130,8 @@ package struct Oracle: Sendable {
 
   /// Exempts machines that became faulty.
   mutating func recordCorruptions(in cluster: inout Cluster) {
-    guard cluster.attackers.changes != corruptions else { return }
-    corruptions = cluster.attackers.changes
+    guard cluster.fabric.byzantine.changes != corruptions else { return }
+    corruptions = cluster.fabric.byzantine.changes
     distrust(cluster.faulty)
   }
 
@@ -146,8 +146,8 @@ package struct Oracle: Sendable {
     }
     if let node = urgent.take() { memory.inspect(at: [node], of: cluster, context: context) }
     let pause = max(128, cluster.configuration.parameters.window) * UInt64(cluster.machineCount)
-    guard cluster.fabric.events - inspectedAt >= pause else { return }
-    inspectedAt = cluster.fabric.events
+    guard cluster.events - inspectedAt >= pause else { return }
+    inspectedAt = cluster.events
     memory.inspect(at: CollectionOfOne(nextInspected), of: cluster, context: context)
     nextInspected = (nextInspected + 1) % cluster.machineCount
   }

@@ -3,7 +3,8 @@ import Witan
 /// A plain specification of client sessions. A request runs if it hasn't expired, its number is
 /// above the last one of its client's session, and it can't have run in an evicted session. Beyond
 /// the limit, the sessions that were idle longest are evicted, except those of the last two
-/// windows and those with a directive. A session counts once more for each 4 KiB of its last reply.
+/// windows and those of keys that have been in office. The floor for such a key's directives stays
+/// as it was then. A session counts once more for each 4 KiB of its last reply.
 struct SessionModel: Sendable {
   private struct Session {
     var number: UInt64
@@ -15,7 +16,9 @@ struct SessionModel: Sendable {
 
   var parameters: Parameters
   private var sessions: [PublicKey: Session] = [:]
-  private var officers: Set<PublicKey> = []
+  /// The keys that are in office before the next block.
+  var inOffice: [PublicKey] = []
+  private var officers: [PublicKey: SequenceNumber] = [:]
   private(set) var floor: SequenceNumber = 0
 
   init(_ parameters: Parameters) { self.parameters = parameters }
@@ -26,8 +29,11 @@ struct SessionModel: Sendable {
     -> [Request]
   {
     var weight = sessions.values.reduce(0) { $0 + $1.weight }
+    if weight > parameters.sessionLimit, sequence.rawValue > 2 * parameters.window {
+      for key in inOffice where officers[key] == nil { officers[key] = floor }
+    }
     while weight > parameters.sessionLimit,
-      let oldest = sessions.filter({ !officers.contains($0.key) }).min(by: {
+      let oldest = sessions.filter({ officers[$0.key] == nil }).min(by: {
         ($0.value.sequence, $0.key) < ($1.value.sequence, $1.key)
       }),
       sequence.distance(after: oldest.value.sequence) > 2 * parameters.window
@@ -40,7 +46,8 @@ struct SessionModel: Sendable {
     return requests.filter { request in
       let last = sessions[request.client]
       let expiry = request.expiry
-      guard expiry >= max(sequence, request.isDirective ? 0 : last?.floor ?? floor),
+      let floors = [last?.floor, request.isDirective ? officers[request.client] : nil]
+      guard expiry >= max(sequence, floors.compactMap(\.self).min() ?? floor),
         expiry.distance(after: sequence) <= parameters.sessionHorizon,
         [last?.number, reserved[request.client]].allSatisfy({
           $0.map { request.number > $0 } ?? true
@@ -53,7 +60,6 @@ struct SessionModel: Sendable {
       sessions[request.client] = Session(
         number: request.number, sequence: sequence, lastExpiry: max(expiry, last?.lastExpiry ?? 0),
         floor: last?.floor ?? floor)
-      if request.isDirective { officers.insert(request.client) }
       return true
     }
   }

@@ -226,6 +226,11 @@ package struct StateChecker: Checker {
     {
       return "is told that a command will never run, although it ran"
     }
+    if case .failure(.notSent(.tooLarge)) = result, case .commands(let commands) = open.call.kind,
+      Request.footprint(of: commands) <= min(4_096, context.genesis.parameters.requestByteLimit)
+    {
+      return "is told that a command is too large, although no limit can be that low"
+    }
     guard case .success(let outcome) = result else { return nil }
     // A quorum of replies includes a correct machine, which has executed the block.
     guard outcome.block <= frontier else {
@@ -239,6 +244,7 @@ package struct StateChecker: Checker {
       }
       return fault(in: outcome, of: commands, by: client)
     case .row(let key) where outcome.isOrdered:
+      if case .failure = outcome.results.first { return "a read ends with the refusal of a fee" }
       return fault(in: outcome, of: [Request.separateCalls + key], by: client)
     case .row(let key):
       return fault(
@@ -342,12 +348,12 @@ package struct StateChecker: Checker {
     states.append((frontier, reference))
   }
 
-  /// A root with runs depends on the earlier checkpoints. Its rows must still be those of the
+  /// A root with deltas depends on the earlier checkpoints. Its rows must still be those of the
   /// reference's single tree.
   private mutating func recordRoot(_ observation: Observation) {
     stored.adoptChanges(of: reference.state)
     stored =
-      (try? stored.hashed(runThreshold: Int(parameters(at: frontier).runThreshold))) ?? stored
+      (try? stored.hashed(deltaThreshold: Int(parameters(at: frontier).deltaThreshold))) ?? stored
     try? reference.state.commit()
     roots[frontier] = stored.savedRoot
     if (try? stored.mergedRoot) != reference.root {

@@ -61,6 +61,7 @@ package struct ValidityChecker: Checker {
     case .governed(let state, let floor, let next)
     where next == frontier.next && context.isCorrect(observation.node):
       sessionFloor = floor
+      model.inOffice = state.officers
       if let fault = governance.compare(with: state, after: frontier) {
         findings.add(.governance, at: observation, frontier, detail: fault)
       }

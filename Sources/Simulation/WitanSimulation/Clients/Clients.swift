@@ -3,7 +3,7 @@ import WitanDraw
 import WitanEvents
 
 /// A simulated client with the shipped engine.
-package struct ClientMachine: Sendable {
+package struct SimulatedClient: Sendable {
   enum Activity: Sendable {
     case load(LoadedClient)
     case behaviour(HostileClient)
@@ -15,14 +15,17 @@ package struct ClientMachine: Sendable {
   var trusted: TrustedCheckpoint?
   /// Nil if it only waits for calls.
   var activity: Activity?
-  /// The number of its next turn. Events for earlier ones are ignored.
-  var turn: UInt32 = 0
+  /// The number of its next tick. Events for earlier ones are ignored.
+  var tick: UInt32 = 0
   var alarm: Micros?
+
+  /// The number of its calls in progress.
+  package var unfinished: Int { engine.unfinished }
 }
 
 /// The clients of a cluster. Their nodes come after the machines.
 package struct Clients: RandomAccessCollection, Sendable {
-  private var all: [ClientMachine] = []
+  private var all: [SimulatedClient] = []
   private let application: ApplicationSettings
   private let genesis: Genesis
   private let scheme: SignatureScheme
@@ -42,13 +45,13 @@ package struct Clients: RandomAccessCollection, Sendable {
     self.genesis = genesis
     self.scheme = scheme
     all = signers.map {
-      ClientMachine(signer: $0, engine: engine($0, from: nil, firstNumber: firstNumber, at: 0))
+      SimulatedClient(signer: $0, engine: engine($0, from: nil, firstNumber: firstNumber, at: 0))
     }
   }
 
   package var startIndex: Int { 0 }
   package var endIndex: Int { all.count }
-  package subscript(index: Int) -> ClientMachine { _read { yield all[index] } }
+  package subscript(index: Int) -> SimulatedClient { _read { yield all[index] } }
 
   private func engine(
     _ signer: Signer, from checkpoint: TrustedCheckpoint?, firstNumber: UInt64, at now: Micros
@@ -152,9 +155,9 @@ package struct Clients: RandomAccessCollection, Sendable {
       }
       let finished = FinishedCall(time: fabric.now, client: client, tag: tag, result: result)
       fabric.emit(.clients, node, .finished(finished))
-      guard case .load(var loaded) = all[client].activity, let rest = loaded.nextAfterAnswer()
+      guard case .load(var loaded) = all[client].activity, let pause = loaded.nextAfterAnswer()
       else { return }
-      begin(.load(loaded), at: client, after: Swift.max(rest, 1), on: &fabric)
+      begin(.load(loaded), at: client, after: Swift.max(pause, 1), on: &fabric)
     case .congested, .enteredEpoch, .ignored: break
     }
   }
@@ -174,22 +177,22 @@ package struct Clients: RandomAccessCollection, Sendable {
   // MARK: Activities
 
   mutating func begin(
-    _ activity: ClientMachine.Activity, at client: Int, after span: Micros = 0,
+    _ activity: SimulatedClient.Activity, at client: Int, after span: Micros = 0,
     on fabric: inout Fabric
   ) {
     all[client].activity = activity
-    all[client].turn &+= 1
+    all[client].tick &+= 1
     fabric.queue.schedule(
-      .clientTurn, node: client, number: all[client].turn, at: fabric.now + span)
+      .clientTick, node: client, number: all[client].tick, at: fabric.now + span)
   }
 
   /// `executed` is a recent sequence, from which hostile clients derive the expiry of their
   /// requests.
-  mutating func takeTurn(
+  mutating func tick(
     _ event: ScheduledEvent, executed: SequenceNumber, on fabric: inout Fabric
   ) {
     let client = event.node
-    guard all[client].turn == event.number, let activity = all[client].activity else { return }
+    guard all[client].tick == event.number, let activity = all[client].activity else { return }
     switch activity {
     case .load(var loaded):
       for _ in 0..<loaded.due() {
@@ -197,8 +200,8 @@ package struct Clients: RandomAccessCollection, Sendable {
         all[client].activity = .load(loaded)
         handle(.call(call, tag: LoadedClient.firstTag + loaded.asked), at: client, on: &fabric)
       }
-      guard let rest = loaded.nextAfterAsking() else { return }
-      begin(.load(loaded), at: client, after: Swift.max(rest, 1), on: &fabric)
+      guard let pause = loaded.nextAfterAsking() else { return }
+      begin(.load(loaded), at: client, after: Swift.max(pause, 1), on: &fabric)
     case .behaviour(var hostile):
       let expiry = executed.advanced(by: genesis.parameters.sessionHorizon / 4)
       for (request, receivers) in hostile.requests(
@@ -242,28 +245,4 @@ package struct Clients: RandomAccessCollection, Sendable {
       fabric.emit(.clients, fabric.names.count + client, .presented(receipt, isForged: true))
     }
   }
-}
-
-extension Cluster {
-  /// Passes an event to a client's engine.
-  package mutating func ask(_ client: Int, _ event: ClientEngine.Event) {
-    clients.handle(event, at: client, on: &fabric)
-  }
-
-  /// Starts a load on a client.
-  package mutating func startClient(_ client: Int, _ load: Load) {
-    let loaded = LoadedClient(load: load, draw: draw.split("load", UInt64(client)))
-    clients.begin(.load(loaded), at: client, on: &fabric)
-  }
-
-  /// Has a client send hostile requests.
-  package mutating func startClient(_ client: Int, _ behaviour: HostileBehaviour) {
-    let hostile = HostileClient(behaviour: behaviour, signer: clients[client].signer)
-    clients.begin(.behaviour(hostile), at: client, on: &fabric)
-  }
-
-  /// The number of a client's calls in progress.
-  package func unfinished(of client: Int) -> Int { clients[client].engine.unfinished }
-
-  package func key(of client: Int) -> PublicKey { clients[client].signer.publicKey }
 }

@@ -25,7 +25,7 @@ struct HostileClient: Sendable {
   /// The latest pairs of requests with one number, and the replies to them.
   var pairs: [UInt64: (requests: [Request], replies: [Reply])] = [:]
 
-  /// The time between its turns.
+  /// The time between its ticks.
   static let period = Micros.milliseconds(50)
 
   /// Receipts for both requests with the reply's number, from all replies that equal it.
@@ -59,7 +59,7 @@ struct HostileClient: Sendable {
       pairs[number &- 16] = nil
       let middle = machines.count / 2
       let halves = [machines[..<middle], machines[middle...]]
-      // A replica replies only to the request that it got, so each gets the other one a turn later.
+      // A replica replies only to the request that it got, so each gets the other one a tick later.
       let earlier = pairs[number - 1]?.requests ?? []
       return Array(zip(earlier.reversed(), halves)) + zip(pair, halves)
     case .signsBadly:

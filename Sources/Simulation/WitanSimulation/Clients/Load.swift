@@ -47,7 +47,7 @@ struct LoadedClient: Sendable {
   var asked: UInt64 = 0
   var draw: Draw
 
-  /// The number of requests to send in this turn.
+  /// The number of requests to send in this tick.
   mutating func due() -> UInt64 {
     let wanted: UInt64 =
       switch load.shape {
@@ -57,7 +57,7 @@ struct LoadedClient: Sendable {
     return load.limit.map { min(wanted, $0 - min($0, asked)) } ?? wanted
   }
 
-  /// The time until the next turn; nil if an answer must come first, or the load is finished.
+  /// The time until the next tick; nil if an answer must come first, or the load is finished.
   mutating func nextAfterAsking() -> Micros? {
     guard !isDone else { return nil }
     return switch load.shape {
@@ -66,7 +66,7 @@ struct LoadedClient: Sendable {
     }
   }
 
-  /// The time until the next turn after an answer.
+  /// The time until the next tick after an answer.
   mutating func nextAfterAnswer() -> Micros? {
     guard !isDone, case .closedLoop(let pause) = load.shape else { return nil }
     return Micros(draw.sample(pause))

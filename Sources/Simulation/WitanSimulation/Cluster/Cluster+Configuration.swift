@@ -94,6 +94,62 @@ extension Cluster {
     /// Set by the cluster, for its genesis.
     var firstFollowers: [Member] = []
 
+    var followerIndices: Range<Int> { names - followers..<names }
+
+    /// The replicas with two machines: the `twins`, and those with the adversary of that name.
+    var twinnedReplicas: [Int] {
+      let roles = adversaryRoles.filter { $0.adversary == Adversaries.twin }
+      return NodeSet(twins.map { Int($0.rawValue) } + roles.flatMap(\.machines)).filter {
+        $0 < names
+      }
+    }
+
+    /// The keys with some indices. Replicas come first, then clients, then administrators.
+    func signers(_ indices: Range<Int>) -> [Signer] {
+      let authority = SimulatedAuthority(seed: seed)
+      return indices.map { UInt64($0) }.compactMap { index in
+        guard usesRealSignatures else { return authority.signer(index) }
+        return Ed25519.SecretKey(seed: SHA256.hash(seed.encoded + index.encoded).bytes).map {
+          Signer($0)
+        }
+      }
+    }
+
+    /// The genesis, and the application in its first state.
+    func beginning(
+      replicas: [Signer], clients: [Signer], administrators: [Signer], scheme: SignatureScheme
+    ) throws -> (Genesis, Deployment) {
+      var configuration = self
+      configuration.administratorKeys = administrators.map(\.publicKey)
+      configuration.firstFollowers = followerIndices.map {
+        Member(id: ReplicaID(UInt32($0)), key: replicas[$0].publicKey, power: 0)
+      }
+      let members = replicas.prefix(self.replicas).enumerated().map { index, signer in
+        Member(
+          id: ReplicaID(UInt32(index)), key: signer.publicKey,
+          power: powers.indices.contains(index) ? powers[index] : 1)
+      }
+      let (genesis, first) = try application.workload.beginning(
+        configuration, members: members, clients: clients.map(\.publicKey), scheme: scheme)
+      return (successor ?? genesis, first)
+    }
+
+    /// The nodes that feed a follower. Followers form a tree: half of them, but at most eight, ask
+    /// all members. Each of the others has two sources above it.
+    func sources(of replica: Int) -> [ReplicaID] {
+      let all = followerIndices
+      guard all.contains(replica) else { return [] }
+      let place = replica - all.lowerBound
+      let width = min(8, (all.count + 1) / 2)
+      guard place >= width else {
+        return (0..<replicas).map { ReplicaID(UInt32(($0 + place) % replicas)) }
+      }
+      let parent = (place - width) / width
+      return [parent, parent ^ 1].filter { $0 < place }.map {
+        ReplicaID(UInt32(all.lowerBound + $0))
+      }
+    }
+
     /// The solver of a quorum.
     var solver: @Sendable (any Provable) -> Ruling { makeSolver(isWrong: wrongSolvers == .all) }
 

@@ -11,53 +11,42 @@ import WitanEvents
 /// print(cluster.replicas[0].executed)
 /// ```
 ///
-/// Nodes are numbered: machines first (one for each replica, then the second machines of twins),
-/// then clients.
+/// The cluster only joins its parts, and passes each event to the one that owns its state:
 ///
-/// The cluster passes each event to the part that owns its state: the `Fabric` (time, network and
-/// observations), the `Machines`, the `Clients`, the `FaultPlan` and the `Attackers`.
+/// | part | owns |
+/// |---|---|
+/// | `Fabric` | time, packets, faults of links, and observations |
+/// | `Machine` | a host with its disk, clock and adversary |
+/// | `Clients`, `Stranger`, `Administration` | those that send requests |
+/// | `FaultPlan` | the faults that begin and end later |
+/// | `StepChecker` | the rules for each step of a correct machine |
 package struct Cluster: Sendable {
-  package internal(set) var configuration: Configuration
-  /// The genesis of its network.
-  package let genesis: Genesis
-  package let scheme: SignatureScheme
-  /// The prices of work, and whether there are any: read with every message.
-  let costs: Costs
-  let hasCosts: Bool
-  /// The number of packets of one sender that may wait for a machine's cores.
-  let queueLimit: Int
+  /// The reason why a machine can't be restarted.
+  package enum Failure: Error, Equatable, Sendable {
+    /// The machine's disk is unusable.
+    case unfit(ReplicaID, Observation.Unfitness)
+  }
+
   /// The application in its first state.
   package let application: Deployment
   let draw: Draw
-
-  var fabric: Fabric
   package var machines = Machines()
-  package var clients: Clients
-  var administration: Administration
-  var faultPlan: FaultPlan
-  var attackers = Attackers()
-  /// Nil unless the hosts are checked against the specification.
-  var conformance: Conformance?
-  /// Nil until a key is replaced.
-  var connectionKeys: ConnectionKeys?
-  package var connections: (any SimulatedConnections)?
+  package private(set) var clients: Clients
+  private(set) var administration: Administration
+  private(set) var faultPlan: FaultPlan
+  private var environment: Environment
+  private var stranger = Stranger()
+  private var connectionKeys = ConnectionKeys()
 
   /// Creates a cluster, and starts its replicas.
   package init(_ configuration: Configuration) throws {
-    self.configuration = configuration
-    costs = configuration.costs
-    hasCosts = configuration.costs != .free
-    queueLimit =
-      4 * Int(min(configuration.parameters.window, 1_024)) + 64
-    draw = Draw(seed: configuration.seed)
     let authority = SimulatedAuthority(seed: configuration.seed)
-    scheme =
+    let scheme: SignatureScheme =
       configuration.usesRealSignatures ? .remembered(VerificationCache()) : .simulated(authority)
-
     var used = 0
     func keys(_ count: Int) -> [Signer] {
       used += count
-      return Self.signers(used - count..<used, configuration, authority: authority)
+      return configuration.signers(used - count..<used)
     }
     let replicas = keys(configuration.names)
     var callers = keys(configuration.clients)
@@ -65,129 +54,107 @@ package struct Cluster: Sendable {
       callers[index] =
         configuration.usesRealSignatures ? Signer(key) : authority.signer(for: key.publicKey)
     }
-    administration = Administration(keys(max(1, configuration.administrators)))
-    let first: Genesis
-    let disk: Disk
-    (first, application) = try Self.beginning(
-      configuration, replicas, callers, administration, scheme: scheme)
-    (genesis, disk) = try configuration.origin.network(after: first, with: application)
+    let administrators = keys(max(1, configuration.administrators))
+    let (first, application) = try configuration.beginning(
+      replicas: replicas, clients: callers, administrators: administrators, scheme: scheme)
+    let (genesis, disk) = try configuration.origin.network(after: first, with: application)
+
+    self.application = application
+    draw = Draw(seed: configuration.seed)
+    administration = Administration(administrators)
     clients = Clients(
       callers, of: application.settings, genesis: genesis, scheme: scheme,
       firstNumber: configuration.successor == nil ? 1 : 1 << 62,
       firstTime: configuration.origin.time, perAddress: configuration.clientsPerAddress)
-    let names = Array(replicas.indices) + Self.twins(configuration).filter { $0 < replicas.count }
-    fabric = Fabric(configuration, names: names.map { ReplicaID(UInt32($0)) }, draw: draw)
     faultPlan = FaultPlan(draw: draw)
+    environment = Environment(
+      configuration: configuration, genesis: genesis, scheme: scheme,
+      fabric: Fabric(configuration, draw: draw), checker: StepChecker(genesis, scheme: scheme))
+    for (index, name) in fabric.names.enumerated() {
+      let machine = try Machine(
+        index, signer: replicas[Int(name.rawValue)], application: application, disk: disk,
+        draw: draw.split("machine", UInt64(index)), in: environment)
+      environment.checker.addMachine(with: machine.clock)
+      machines.append(machine)
+    }
 
-    for name in names { try addMachine(with: replicas[name], on: disk) }
     cast(configuration.adversaryRoles)
     if configuration.isChecked { beginConformance() }
-    for index in machines.indices where machines[index].isUp { perform(at: index) }
-    if configuration.keepsLog { fabric.log.start(ClusterRecorder(of: self)) }
-  }
-
-  private mutating func addMachine(with signer: Signer, on disk: consuming Disk) throws {
-    let index = machines.count
-    disk.journal += configuration.origin.records(
-      of: fabric.names[index], signer: signer, in: genesis)
-    let awaitsUpgrade =
-      configuration.successor == nil && application.revision < application.settings.revision
-    var machine = try Machine(
-      id: fabric.names[index], signer: signer, genesis: genesis, scheme: scheme,
-      application: application,
-      beginningWith: awaitsUpgrade ? application.predecessor : nil,
-      disk: disk, clock: LocalClock(from: configuration.origin.time),
-      diskDraw: draw.split("machine", UInt64(index)))
-    machine.solver = configuration.solver(of: index)
-    machine.disk.syncTime = configuration.usualSyncTime
-    // Offset the twin's clock so that the two copies propose different blocks.
-    if index >= fabric.homes.count { machine.clock.step(by: Self.twinOffset) }
-    if configuration.asleep.contains(index) { machine.state = .down }
-    machines.append(machine)
-    configureHost(at: index)
-  }
-
-  /// The genesis, and the application in its first state.
-  private static func beginning(
-    _ configuration: Configuration, _ replicas: [Signer], _ clients: [Signer],
-    _ administration: Administration, scheme: SignatureScheme
-  ) throws -> (Genesis, Deployment) {
-    var configuration = configuration
-    configuration.administratorKeys = administration.administrators.map(\.publicKey)
-    configuration.firstFollowers = replicas.indices.suffix(configuration.followers).map {
-      Member(id: ReplicaID(UInt32($0)), key: replicas[$0].publicKey, power: 0)
+    for index in machines.indices where machines[index].isUp {
+      machines[index].perform(in: &environment)
     }
-    let members = replicas.prefix(configuration.replicas).enumerated().map { index, signer in
-      Member(
-        id: ReplicaID(UInt32(index)), key: signer.publicKey,
-        power: configuration.powers.indices.contains(index) ? configuration.powers[index] : 1)
+    if configuration.keepsLog {
+      let recorder = ClusterRecorder(of: self)
+      fabric.log.start(recorder)
     }
-    let (genesis, application) = try configuration.application.workload.beginning(
-      configuration, members: members, clients: clients.map(\.publicKey), scheme: scheme)
-    return (configuration.successor ?? genesis, application)
   }
 
-  /// The offset of the second twins' clocks, in microseconds.
-  private static let twinOffset: Int64 = 1_000
-
-  /// The replicas with two machines: those of the configuration, and those with the twins
-  /// adversary.
-  private static func twins(_ configuration: Configuration) -> [Int] {
-    let roles = configuration.adversaryRoles.filter { $0.adversary == Adversaries.twin }
-    return Array(NodeSet(configuration.twins.map { Int($0.rawValue) } + roles.flatMap(\.machines)))
-  }
-
-  /// The keys of the replicas, the clients, and of requests without a session.
-  static func signers(
-    _ indices: Range<Int>, _ configuration: Configuration, authority: SimulatedAuthority
-  ) -> [Signer] {
-    indices.map { UInt64($0) }.compactMap { index in
-      guard configuration.usesRealSignatures else { return authority.signer(index) }
-      var seed = ByteWriter()
-      seed.write(configuration.seed)
-      seed.write(index)
-      return Ed25519.SecretKey(seed: SHA256.hash(seed.bytes).bytes).map { Signer($0) }
-    }
+  /// Checks all hosts against the specification from now on, unless one has already voted.
+  mutating func beginConformance() {
+    guard !environment.checker.isTracing,
+      configuration.isChecked || machines.allSatisfy(\.disk.isUnused)
+    else { return }
+    environment.checker.trace(&machines, on: environment.fabric)
   }
 
   // MARK: Inspecting
 
-  package var now: Micros { fabric.now }
+  package internal(set) var configuration: Configuration {
+    _read { yield environment.configuration }
+    _modify { yield &environment.configuration }
+  }
+
+  package var genesis: Genesis { _read { yield environment.genesis } }
+
+  package var scheme: SignatureScheme { environment.scheme }
+
+  package var fabric: Fabric {
+    _read { yield environment.fabric }
+    _modify { yield &environment.fabric }
+  }
+
+  package var now: Micros { environment.fabric.now }
 
   /// The number of events so far.
-  package var events: UInt64 { fabric.events }
-
-  /// The number of delivered messages.
-  package var delivered: Int { fabric.delivered }
+  package var events: UInt64 { environment.fabric.events }
 
   /// The traffic, and the digest of the event log.
   package var statistics: TrafficStatistics {
-    get { fabric.log.statistics }
-    _modify { yield &fabric.log.statistics }
+    _read { yield environment.fabric.log.statistics }
+    _modify { yield &environment.fabric.log.statistics }
   }
 
   /// The kinds of observation to keep.
   package var watch: Watch {
-    get { fabric.log.watch }
-    set { fabric.log.watch = newValue }
+    get { environment.fabric.log.watch }
+    set { environment.fabric.log.watch = newValue }
   }
 
-  /// The number of requests in a recent block.
-  func requests(at sequence: SequenceNumber, of machine: Int) -> Int {
-    machines[machine].host.decision(at: sequence)?.block.requests.count ?? 0
+  /// The machines whose adversary counts as faulty.
+  package var corrupted: NodeSet { environment.fabric.byzantine.corrupted }
+
+  /// The machines exempt from all guarantees: those with faulty adversaries, and all twins.
+  package var faulty: NodeSet { environment.fabric.byzantine.faulty }
+
+  /// The members, parameters and pending changes in the latest state of a correct machine.
+  package var governance: Governance { machines.governance(among: fabric.correctMachines) }
+
+  var parameters: Parameters {
+    administration.isActive ? governance.parameters : configuration.parameters
   }
+
+  /// The voting power for a weight of one in the scenario. An application may scale the weights.
+  var powerOfOne: UInt64 {
+    guard let first = genesis.members.members.first else { return 1 }
+    let weight = configuration.powers.first?.rawValue ?? 1
+    return max(1, first.power.rawValue / max(1, weight))
+  }
+
+  /// A voting power as a weight of the scenario, in decimal.
+  package func weight(of power: VotingPower) -> String { power.votes(ofOne: powerOfOne) }
 
   /// The replicas by machine, including crashed ones.
   package var replicas: [Replica] { machines.map(\.host.engine.replica) }
-
-  /// The applications with their states, by machine.
-  package var applications: [Deployment] { machines.map(\.host.application) }
-
-  /// Whether each machine is running or suspended.
-  package var liveness: [Bool] { machines.map(\.isUp) }
-
-  /// The state root of each machine's application.
-  package var stateRoots: [Digest] { machines.map(\.host.application.root) }
 
   package var machineCount: Int { machines.count }
 
@@ -196,14 +163,24 @@ package struct Cluster: Sendable {
 
   package func replica(at machine: Int) -> Replica { machines[machine].host.engine.replica }
 
-  /// The number of pending requests at a machine.
-  package func waitingRequests(at machine: Int) -> Int { machines[machine].host.waitingRequests }
-
   /// The last sequence number executed by all replicas.
   package var executedByAll: SequenceNumber {
     machines.indices.reduce(SequenceNumber(.max)) {
       min($0, machines[$1].host.engine.replica.executed)
     }
+  }
+
+  /// The last block that all running correct followers have executed, or nil without any.
+  package var followedByAll: SequenceNumber? {
+    fabric.followers.lazy.filter { machines[$0].isUp && machines[$0].isHonest }
+      .map { machines[$0].host.engine.replica.executed }.min()
+  }
+
+  // MARK: Observing
+
+  /// Adds something that an application's workload has seen.
+  package mutating func observe(_ event: Observation.Event, at node: Int) {
+    fabric.emit(.reports, node, event)
   }
 
   /// Removes and returns the new observations.
@@ -214,79 +191,305 @@ package struct Cluster: Sendable {
   }
 
   /// Whether there are new observations. `mutating` only to avoid copying the cluster.
-  package var hasObservations: Bool { mutating get { !fabric.log.observations.isEmpty } }
-
-  /// Moves the new observations into a list, whose capacity is reused.
-  package mutating func takeObservations(into list: inout [Observation]) {
-    fabric.log.take(into: &list)
+  package var hasObservations: Bool {
+    mutating get { !environment.fabric.log.observations.isEmpty }
   }
-
-  // MARK: Recording
 
   /// Records all events from now on, and those of pending observations. They are delivered in
   /// batches among the observations: see ``Observation/batch``.
   package mutating func record() {
-    if statistics.recorder == nil { fabric.log.start(ClusterRecorder(of: self)) }
+    if statistics.recorder == nil {
+      let recorder = ClusterRecorder(of: self)
+      fabric.log.start(recorder)
+    }
     fabric.log.isRecording = true
   }
 
   /// Stops recording, and returns the events since the last batch.
   package mutating func endRecord(with verdict: [Event] = []) -> [Event] {
-    fabric.log.endRecord(with: verdict, at: fabric.now)
+    environment.fabric.log.endRecord(with: verdict, at: environment.fabric.now)
+  }
+
+  // MARK: Clients and administrators
+
+  /// Passes an event to a client's engine.
+  package mutating func ask(_ client: Int, _ event: ClientEngine.Event) {
+    clients.handle(event, at: client, on: &environment.fabric)
+  }
+
+  package mutating func startClient(_ client: Int, _ load: Load) {
+    let loaded = LoadedClient(load: load, draw: draw.split("load", UInt64(client)))
+    clients.begin(.load(loaded), at: client, on: &environment.fabric)
+  }
+
+  /// Has a client send hostile requests.
+  package mutating func startClient(_ client: Int, _ behaviour: HostileBehaviour) {
+    let hostile = HostileClient(behaviour: behaviour, signer: clients[client].signer)
+    clients.begin(.behaviour(hostile), at: client, on: &environment.fabric)
+  }
+
+  mutating func restartClients() {
+    clients.restart(from: trustedCheckpoint(), on: &environment.fabric)
+    for index in machines.indices {
+      for client in fabric.clients where machines[index].state == .running {
+        machines[index].handle(.clientLeft(UInt64(client)), in: &environment)
+      }
+    }
+  }
+
+  /// Sends a command to all replicas without a client, and returns the number of its request.
+  @discardableResult
+  package mutating func submit(_ command: KeyValueStore.Command) -> UInt64 {
+    administration.submit(command.bytes, to: machines, in: &environment)
+  }
+
+  /// Has all administrators, or all correct members, approve a change.
+  package mutating func approve(_ change: NetworkChange, by approvers: Scenario.Approvers? = nil) {
+    let approvers = approvers ?? configuration.approvers
+    administration.approve(change, by: approvers, at: machines, in: &environment)
+  }
+
+  mutating func castBallots(_ count: Int) {
+    let seated = faultPlan.faults.flatMap { $0.effect.seats ?? [] }.map(\.machine)
+    let draw = draw.split("ballots", now.rawValue)
+    administration.castBallots(count, sparing: seated, draw: draw, at: machines, in: &environment)
+  }
+
+  /// Gives a replica a further key, for a later epoch.
+  package mutating func give(_ signer: Signer, to id: ReplicaID) {
+    for index in fabric.homes(of: id) { machines[index].add(signer) }
+    for index in environment.coalitions.indices {
+      environment.coalitions[index].signers[id]?.append(signer)
+    }
+    connectionKeys.recordKey()
+  }
+
+  mutating func replaceKey(of machine: Int) {
+    let index = 1 << 24 + connectionKeys.laterKeys
+    for signer in configuration.signers(index..<index + 1) {
+      give(signer, to: machines[machine].id)
+    }
+  }
+
+  // MARK: Adversaries
+
+  /// Gives an adversary control of a machine, in the coalition with this number.
+  package mutating func corrupt(_ machine: Int, with adversary: any Adversary, coalition: Int = 0) {
+    machines[machine].corrupt(with: adversary, coalition: coalition, in: &environment)
+  }
+
+  /// Gives each machine the strategy that consists of its roles, in the coalition of the first.
+  /// Unknown names are ignored. Twins need their second machines from the configuration.
+  package mutating func cast(_ roles: [AdversaryRole]) {
+    for role in roles where role.corruptedAt > now { faultPlan.add(role, on: &environment.fabric) }
+    let roles = roles.filter {
+      $0.corruptedAt <= now && $0.trigger.chance > 0 && $0.behaviour != nil
+    }
+    var done: NodeSet = []
+    for role in roles {
+      for name in role.machines where fabric.homes.indices.contains(name) && !done.contains(name) {
+        done.insert(name)
+        let rules = roles.filter { $0.machines.contains(name) }.compactMap {
+          $0.behaviour?.make($0)
+        }
+        // Both twins have the same adversary.
+        for machine in fabric.homes[name] {
+          let earlier = role.corruptedAt > 0 ? machines[machine].interceptor?.adversary : nil
+          let rules = (earlier.map { [$0] } ?? []) + rules
+          if now > 0, machines[machine].isHonest {
+            fabric.emit(.figures, machine, .misbehaved(.isCorrupted))
+          }
+          corrupt(
+            machine, with: rules.count == 1 ? rules[0] : Strategy(rules), coalition: role.coalition)
+        }
+      }
+    }
+  }
+
+  /// Has a machine sign a vote and send it to all replicas. It counts as faulty from then on.
+  package mutating func broadcast(_ vote: Statement, from machine: Int) {
+    if machines[machine].isHonest { corrupt(machine, with: TacticalAdversary(.omit([]))) }
+    machines[machine].intercept { $0.broadcast(vote, from: &$1, in: &environment) }
+  }
+
+  // MARK: Faults
+
+  /// Schedules faults; past ones begin at once.
+  package mutating func plan(_ faults: [Fault]) {
+    for fault in faults { faultPlan.add(fault, on: &environment.fabric) }
+  }
+
+  /// Passes the machines' messages through the code of real connections.
+  package mutating func connect(over connections: (any SimulatedConnections)?) {
+    environment.connections = connections
+  }
+
+  /// Crashes a machine now, or after a number of its host's actions.
+  package mutating func crash(machine: Int, afterActions count: Int? = nil) {
+    guard count != nil, machines[machine].isUp else {
+      return machines[machine].crash(on: &environment.fabric)
+    }
+    machines[machine].actionsLeft = count
+  }
+
+  /// Restarts a crashed machine from its disk, and cancels a pending crash. Returns the reason if
+  /// it stays down.
+  @discardableResult
+  package mutating func restart(machine: Int) -> Observation.Unfitness? {
+    machines[machine].restart(trusting: trustedCheckpoint(for: machine), in: &environment)
+  }
+
+  package mutating func pause(_ machine: Int) { machines[machine].pause(on: &environment.fabric) }
+
+  package mutating func resume(_ machine: Int) { machines[machine].resume(on: &environment.fabric) }
+
+  /// Changes a machine's clock: `drift` in millionths, `step` in microseconds.
+  package mutating func setClock(_ machine: Int, drift: Int64? = nil, step: Int64 = 0) {
+    let now = now
+    if let drift { machines[machine].clock.set(drift: drift, at: now) }
+    machines[machine].clock.step(by: step)
+    environment.checker.record(machines[machine].clock, of: machine, at: now)
+  }
+
+  mutating func setDisk(_ machine: Int, isFull: Bool) {
+    machines[machine].setDisk(isFull: isFull, on: &environment.fabric)
+  }
+
+  mutating func begin(_ operation: Fault.Operation, at machine: Int, cause: Int = Fabric.byHand) {
+    machines[machine].begin(
+      operation, cause: cause, neighbour: machines[(machine + 1) % machines.count].disk,
+      trusting: trustedCheckpoint(for: machine), in: &environment)
+  }
+
+  mutating func end(_ operation: Fault.Operation, at machine: Int, cause: Int = Fabric.byHand) {
+    machines[machine].end(
+      operation, cause: cause, trusting: trustedCheckpoint(for: machine), in: &environment)
+  }
+
+  /// No planned fault begins or ends any more.
+  mutating func freezePlan() { faultPlan.freeze() }
+
+  /// The checkpoint from which a client starts, or a machine without a journal.
+  private func trustedCheckpoint(for machine: Int? = nil) -> TrustedCheckpoint? {
+    guard configuration.start == .checkpoint else { return nil }
+    return machines.latestCheckpoint(among: fabric.correctMachines.filter { $0 != machine })
   }
 
   // MARK: Time
 
-  package mutating func run(for span: Micros) { run(until: fabric.now + span) }
+  package mutating func run(for span: Micros) { run(until: now + span) }
 
   package mutating func run(until limit: Micros) {
-    while let time = fabric.queue.nextTime(), time <= limit { step() }
-    fabric.now = max(fabric.now, limit)
+    while let time = nextTime(), time <= limit { step() }
+    wait(until: limit)
   }
 
   /// Runs until a time, or until a condition holds; returns whether it holds.
   @discardableResult
   package mutating func run(until limit: Micros, or isDone: (Cluster) -> Bool) -> Bool {
-    while let time = fabric.queue.nextTime(), time <= limit {
+    while let time = nextTime(), time <= limit {
       if isDone(self) { return true }
       step()
     }
-    fabric.now = max(fabric.now, limit)
+    wait(until: limit)
     return isDone(self)
   }
 
   /// The time of the next event; nil if there is none.
-  package mutating func nextTime() -> Micros? { fabric.queue.nextTime() }
+  package mutating func nextTime() -> Micros? { environment.fabric.queue.nextTime() }
 
   /// Advances the time without events.
   mutating func wait(until moment: Micros) {
-    assert(
-      fabric.queue.nextTime().map { $0 > moment } ?? true, "something happens before \(moment)")
-    fabric.now = max(fabric.now, moment)
+    assert(nextTime().map { $0 > moment } ?? true, "something happens before \(moment)")
+    environment.fabric.now = max(environment.fabric.now, moment)
   }
 
   /// Processes the next event; returns false if there is none.
   @discardableResult
   package mutating func step() -> Bool {
-    guard let (time, ticket) = fabric.queue.next() else { return false }
-    fabric.now = time
-    fabric.events &+= 1
+    guard let (time, ticket) = environment.fabric.queue.next() else { return false }
+    environment.fabric.now = time
+    environment.fabric.events &+= 1
     guard let event = ScheduledEvent(ticket: ticket) else { return true }
+    let node = event.node
     switch event.kind {
-    case .delivery: arrive(event)
-    case .receipt: receive(event)
-    case .alarm: wake(event)
-    case .turn: takeTurn(event)
-    case .task: endTask(event)
-    case .clientAlarm: clients.wake(event.node, on: &fabric)
-    case .brokenConnection: ask(event.node, .disconnected(fabric.names[Int(event.number)]))
-    case .clientTurn:
-      clients.takeTurn(event, executed: machines[0].host.engine.replica.executed, on: &fabric)
-    case .adversary: wakeAdversary(event)
+    case .delivery where environment.fabric.network.hasNarrowNodes:
+      environment.fabric.beginReceiving(event.number, at: node)
+    case .delivery, .receipt: receive(event)
+    case .verified: machines[node].endVerifying(event, in: &environment)
+    case .frames: machines[node].takeFrames(event, in: &environment)
+    case .task: machines[node].endTask(event, in: &environment)
+    case .alarm: machines[node].wake(event, in: &environment)
+    case .adversary where !machines[node].postpones(event):
+      machines[node].intercept { $0.wake(at: &$1, in: &environment) }
+    case .restart where !machines[node].postpones(event): restart(machine: node)
+    case .adversary, .restart: break
+    case .clientAlarm: clients.wake(node, on: &environment.fabric)
+    case .clientTick:
+      let executed = machines[0].host.engine.replica.executed
+      clients.tick(event, executed: executed, on: &environment.fabric)
+    case .brokenConnection: ask(node, .disconnected(machines[Int(event.number)].id))
+    case .corruption: cast([faultPlan.laterRoles[Int(event.number)]])
     case .planned: changeFault(event)
-    case .flood: continueFlood(event)
-    case .verified: endVerifying(event)
+    case .flood: continueFlood(event.number)
     }
     return true
+  }
+
+  /// A node has received a packet.
+  private mutating func receive(_ event: ScheduledEvent) {
+    let node = event.node
+    let packet = event.number
+    guard !environment.fabric.loses(packet, at: node) else {
+      return environment.fabric.drop(packet, at: node)
+    }
+    guard node < machines.count else {
+      let key = ConnectionKeys.provedKey(
+        for: environment.fabric.packets.content(at: packet),
+        from: environment.fabric.packets[packet].sender, among: machines)
+      return clients.receive(
+        packet, at: node - machines.count, provedKey: key, on: &environment.fabric)
+    }
+    guard !machines[node].postpones(event) else { return }
+    guard machines[node].isUp, hasConnection(for: packet, to: node) else {
+      return environment.fabric.drop(packet, at: node)
+    }
+    machines[node].receive(packet, in: &environment)
+  }
+
+  @inline(__always)
+  private mutating func hasConnection(for packet: UInt32, to machine: Int) -> Bool {
+    let mayHaveChanged =
+      administration.isActive || environment.configuration.parameters.epochLength > 0
+    guard mayHaveChanged || connectionKeys.laterKeys > 0 else { return true }
+    let content = environment.fabric.packets.content(at: packet)
+    let sender = environment.fabric.packets[packet].sender
+    if connectionKeys.laterKeys > 0,
+      !connectionKeys.carries(content, from: sender, to: machine, among: machines)
+    {
+      return false
+    }
+    return !mayHaveChanged
+      || !ConnectionKeys.isClosed(for: content, from: sender, to: machine, among: &machines)
+  }
+
+  /// A planned fault begins or ends.
+  private mutating func changeFault(_ event: ScheduledEvent) {
+    guard !faultPlan.isFrozen else { return }
+    let cause = Int(event.number)
+    let fault = faultPlan.parts[cause]
+    let begins = event.node == 1
+    fabric.emit(.reports, 0, .planned(fault.origin, begins: begins))
+    if begins { fault.begin(in: &self, cause: cause) } else { fault.end(in: &self, cause: cause) }
+  }
+
+  private mutating func continueFlood(_ number: UInt32) {
+    let fault = faultPlan.parts[Int(number)]
+    guard case .flood(let flood) = fault.effect else { return }
+    if !faultPlan.isFrozen, now < fault.ends ?? fault.begins + Stranger.longestFlood {
+      stranger.send(flood, number: number, to: &machines, in: &environment)
+    } else {
+      stranger.endFlood(number, at: &machines, on: &environment.fabric)
+    }
   }
 }

@@ -45,7 +45,7 @@ package struct ClusterRecorder: Sendable {
       let party = NodeID(machine)
       replicas.present(
         party, as: cluster.name(of: machine), isByzantine: attackers.contains(machine))
-      if cluster.standing(of: machine) == .down {
+      if cluster.machines[machine].state == .down {
         replicas.record(event: .machineDied(.notStarted), by: party)
       }
     }
@@ -143,7 +143,7 @@ package struct ClusterRecorder: Sendable {
     case .unfit(.outdatedProgram), .unfit(.foreignJournal): died(.refused)
     case .unfit(.journalDamaged), .unfit(.journalUnreadable), .unfit(.outdatedStart):
       died(.journalDamaged)
-    case .paused: replicas.record(event: .machineHalted, by: actor)
+    case .paused: replicas.record(event: .machinePaused, by: actor)
     case .resumed: replicas.record(event: .machineResumed, by: actor)
     case .planned(let index, let begins):
       guard faults.indices.contains(index) else { return }

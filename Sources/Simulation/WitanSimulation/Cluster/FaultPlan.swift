@@ -1,30 +1,26 @@
 import Witan
 import WitanDraw
 
-/// A part of a planned fault.
-struct PlannedFault: Sendable {
-  let effect: Fault.Effect
-  let begins: Micros
-  let ends: Micros?
-  /// The index of the fault in the plan.
-  let origin: Int
-}
-
 /// The faults of a cluster that begin and end at given times.
 struct FaultPlan: Sendable {
-  let draw: Draw
+  private let draw: Draw
   private(set) var faults: [Fault] = []
   /// By the number of their events.
   private(set) var parts: [PlannedFault] = []
-
-  /// The kinds of message that are lost at present.
-  var losses: [(kinds: MessageKinds, receivers: NodeSet, cause: Int)] = []
-  /// The number of frames that floods have sent.
-  var floodFrames = 0
-  /// The latest time that a clock has shown before it was set.
-  var latestTimeShown: Timestamp = 0
+  /// The roles of adversaries that begin after the start, by the number of their events.
+  private(set) var laterRoles: [AdversaryRole] = []
   /// Whether no fault begins or ends any more. Only floods stop.
-  var isFrozen = false
+  private(set) var isFrozen = false
+
+  init(draw: Draw) { self.draw = draw }
+
+  mutating func freeze() { isFrozen = true }
+
+  mutating func add(_ role: AdversaryRole, on fabric: inout Fabric) {
+    fabric.queue.schedule(
+      .corruption, node: 0, number: UInt32(laterRoles.count), at: role.corruptedAt)
+    laterRoles.append(role)
+  }
 
   mutating func add(_ fault: Fault, on fabric: inout Fabric) {
     fabric.log.statistics.recorder?.add(fault)
@@ -47,7 +43,8 @@ struct FaultPlan: Sendable {
       ]
     }
     var draw = draw.split("swizzle", UInt64(origin))
-    let (first, last) = (draw.shuffled(nodes), draw.shuffled(nodes))
+    let first = draw.shuffled(nodes)
+    let last = draw.shuffled(nodes)
     let end = fault.ends ?? fault.begins + .seconds(UInt64(2 * nodes.count))
     let step = (end - fault.begins) / UInt64(2 * first.count + 1)
     return first.enumerated().map { index, node in

@@ -61,9 +61,9 @@ struct Liar: Adversary {
   }
 
   mutating func replaceReply(_ reply: Reply, _ context: inout AdversaryContext) -> Reply? {
-    let told = replace(reply, of: .reply, Packet.Content.reply, &context)
-    if told != reply, told.body.outcome.isExecuted { impersonateOthers(with: told, &context) }
-    return told
+    let sent = replace(reply, of: .reply, Packet.Content.reply, &context)
+    if sent != reply, sent.body.outcome.isExecuted { impersonateOthers(with: sent, &context) }
+    return sent
   }
 
   /// Repeats a reply in each other member's name. A client needn't check the signature of a reply

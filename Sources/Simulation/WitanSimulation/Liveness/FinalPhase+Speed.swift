@@ -13,7 +13,7 @@ extension FinalPhase {
 
   /// The time for some message delays, with half a delay and the machines' work to spare.
   func time(for delays: UInt64) -> Micros {
-    let latency = run.cluster.typicalLatency
+    let latency = run.cluster.fabric.typicalLatency
     return latency * delays + latency / 2 + (delay - latency) * (2 * delays)
   }
 
@@ -22,7 +22,9 @@ extension FinalPhase {
     // A client gives up on a slow query, and reads through a block instead.
     run.cluster.configuration.queryTime = nil
     try demand(within: limit) { phase in
-      let hasBacklog = phase.members.allSatisfy { phase.run.cluster.waitingRequests(at: $0) > 0 }
+      let hasBacklog = phase.members.allSatisfy {
+        phase.run.cluster.machines[$0].host.waitingRequests > 0
+      }
       return hasBacklog ? "the waiting requests aren't executed" : nil
     }
     // The claims of other applications need a further delay.
@@ -72,15 +74,20 @@ extension FinalPhase {
   }
 
   /// An attempt may meet a change of leader, an empty block or a full window. So two in a row must
-  /// be prompt before twelve are slow.
+  /// be prompt before twelve are slow. A turn may be too short for two, so a slow attempt that meets
+  /// a change of view doesn't break the row.
   private mutating func demandSpeed(of sample: Sample) throws {
     let allowed = time(for: sample.delays)
     var prompt = 0
     var slow: [Micros] = []
     while prompt < 2 {
+      let views = run.viewChanges.count
       let time = try time(of: sample.calls(&run), within: limit, "\(sample.name) doesn't end")
-      prompt = time <= allowed ? prompt + 1 : 0
-      guard prompt == 0 else { continue }
+      guard time > allowed else {
+        prompt += 1
+        continue
+      }
+      if run.viewChanges.count == views { prompt = 0 }
       slow.append(time)
       if slow.count == 12 {
         try fail(

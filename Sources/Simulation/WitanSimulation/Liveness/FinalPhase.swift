@@ -23,7 +23,7 @@ struct FinalPhase {
 
   init(of run: consuming Run) {
     let parameters = run.cluster.parameters
-    delay = run.cluster.messageDelay
+    delay = Repair.messageDelay(in: run.cluster)
     // Faults can't have raised a time-out far beyond their own duration. A client repeats its
     // request within half a minute, and may have to sign it anew.
     let raised = min(Micros(parameters.maximumViewTimeout), run.cluster.now)
@@ -38,10 +38,10 @@ struct FinalPhase {
     var milestones: MilestoneWatch?
     var checkers: [any Checker] = []
     do {
-      try repair(run.cluster.chooseCore())
+      try repair(Repair.core(of: run.cluster))
       if sustain > 0 { run.sustainLoad(for: sustain) }
       try demandService()
-      try repair(run.cluster.correctMachines)
+      try repair(run.cluster.fabric.correctMachines)
       try demandConvergence()
       try demand(within: limit) { $0.unfinishedOperation }
       if run.certified > 0, !run.cluster.faulty.isEmpty { try demandFreshProofs() }
@@ -50,7 +50,7 @@ struct FinalPhase {
       swap(&checkers, &run.oracle.others)
       silenceByzantineMembers()
       try demandSpeed()
-      try demandRest()
+      try demandIdleness()
       run.expectRecovery()
       try demandNormalTimeouts()
       try demandPromptFailover()
@@ -66,7 +66,7 @@ struct FinalPhase {
   // MARK: Conditions
 
   private mutating func repair(_ machines: NodeSet) throws {
-    if machines != core { run.cluster.repair(machines) }
+    if machines != core { Repair.apply(to: machines, in: &run.cluster) }
     core = machines
     try keepConditions()
   }
@@ -74,7 +74,7 @@ struct FinalPhase {
   /// Does what operators would after a change of the network, and checks that a quorum exists.
   private mutating func keepConditions() throws {
     if run.cluster.administration.isActive {
-      for node in core { run.cluster.correctProgram(at: node) }
+      for node in core { Repair.correctProgram(of: node, in: &run.cluster) }
       if run.cluster.governance.isRestricted, run.cluster.now >= nextApproval {
         run.cluster.approve(.restrict(false), by: .administrators)
         nextApproval = run.cluster.now + .seconds(2)
@@ -90,9 +90,9 @@ struct FinalPhase {
 
   private mutating func silenceByzantineMembers() {
     for node in run.cluster.faulty {
-      let coalition = run.cluster.machines[node].coalition
+      let coalition = run.cluster.machines[node].interceptor?.coalition ?? 0
       run.cluster.corrupt(node, with: TacticalAdversary(.omit(.all)), coalition: coalition)
-      run.cluster.die(node)
+      run.cluster.crash(machine: node)
     }
   }
 
@@ -110,7 +110,7 @@ struct FinalPhase {
   /// Whether a client's latest write has run. If it has none, or that has failed, it begins one.
   private mutating func isServed(_ client: Int) -> Bool {
     if writes[client].flatMap({ ended[$0] })?.hasRun == true { return true }
-    guard run.cluster.unfinished(of: client) == 0 else { return false }
+    guard run.cluster.clients[client].unfinished == 0 else { return false }
     guard let call = run.nextWrite(by: client) else { return true }
     writes[client] = ask(call, by: client)
     return false
@@ -129,15 +129,16 @@ struct FinalPhase {
   }
 
   private func laggard(behind goal: SequenceNumber) -> String? {
-    let followers = run.cluster.followers(fedBy: NodeSet(members), among: core)
+    let followers = Repair.followers(fedBy: NodeSet(members), among: core, in: run.cluster)
     return (members + followers).first { run.oracle.agreement.executed(by: $0) < goal }
       .map { "\(run.cluster.name(of: $0)) doesn't reach block \(goal)" }
   }
 
   /// What must end without further requests.
   private var unfinishedOperation: String? {
-    if let client = run.cluster.clients.indices.first(where: { run.cluster.unfinished(of: $0) > 0 })
-    {
+    if let client = run.cluster.clients.indices.first(where: {
+      run.cluster.clients[$0].unfinished > 0
+    }) {
       return "client \(client) isn't served"
     }
     let governance = run.cluster.governance
@@ -149,7 +150,8 @@ struct FinalPhase {
       {
         return "\(id) doesn't vote again"
       }
-      if run.cluster.isFit(node), let awaited = governance.awaited.first(where: { $0.id == id }),
+      if run.cluster.machines[node].isFit,
+        let awaited = governance.awaited.first(where: { $0.id == id }),
         !governance.followers.contains(where: { $0.id == id && $0.key != awaited.key })
       {
         return "\(id) doesn't report that it is ready"
@@ -190,9 +192,9 @@ struct FinalPhase {
     guard NoProgressReason(for: run.cluster, Connections(in: run.cluster, among: rest)) == nil
     else { return }
     core = rest
-    run.cluster.die(leader)
+    run.cluster.crash(machine: leader)
     // The leaders that follow may be absent, too.
-    let voters = members.count(where: run.cluster.isFit)
+    let voters = members.count { run.cluster.machines[$0].isFit }
     let views = UInt64(2 + max(0, latest.currentMembers.count - voters))
     writes[0] = nil
     try demand(within: normalTimeout * 4 * views) {
@@ -200,10 +202,10 @@ struct FinalPhase {
     }
   }
 
-  // MARK: Rest
+  // MARK: Idleness
 
   /// Without requests, the last write is certified, alarms run, and all queues become empty.
-  private mutating func demandRest() throws {
+  private mutating func demandIdleness() throws {
     let parameters = run.cluster.parameters
     let makesEmptyBlocks = parameters.certificationDelay > .zero
     let step = makesEmptyBlocks ? 1 : parameters.checkpointInterval

@@ -79,6 +79,11 @@ package struct Disk: Sendable {
 
   // MARK: Writing
 
+  /// The time of a write that begins after a delay. Nil if it is complete at once.
+  func timeToWrite(after delay: Micros) -> Micros? {
+    delay + syncTime == 0 && !isFull ? nil : delay + syncTime
+  }
+
   /// Begins to append records, or to replace the journal.
   mutating func write(_ records: consuming [Journal.Record], isWhole: Bool) {
     writing = (records, isWhole)

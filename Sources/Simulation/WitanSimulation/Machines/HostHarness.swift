@@ -39,7 +39,7 @@ extension HostHarness {
     case .checkInBackground(let frames):
       for frame in frames { host.handle(.checked(frame.checked()), at: now) }
     case .query(let job): host.handle(job.answer(), at: now)
-    case .solve(let run): host.handle(run.finished(with: ruling(on: run.claim)), at: now)
+    case .solve(let job): host.handle(job.finished(with: ruling(on: job.claim)), at: now)
     case .ask(let question):
       if let response = host.respond(to: question) { host.handle(.response(response), at: now) }
     case .send, .reply, .answer, .report: break

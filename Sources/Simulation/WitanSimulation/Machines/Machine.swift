@@ -3,122 +3,282 @@ import WitanDraw
 import WitanEvents
 
 /// A simulated machine: the shipped host with its application, a disk and a clock.
+///
+/// This file has the machine's life: crashes, restarts, and what operators do to it. The
+/// `+Delivery` file passes packets to the host, and `+Actions` performs what the host asks for.
 package struct Machine: HostHarness, Sendable {
-  enum State: Equatable, Sendable {
+  package enum State: String, Sendable {
     case running
-    /// Suspended: events wait for it.
+    /// Events wait for it. It continues later as if no time had passed.
     case paused
     /// Crashed or not started: messages to it are lost.
     case down
   }
 
   /// Constant. Unoptimised builds copy the whole machine to read a `let` or a `private(set)`
-  /// property, so this is a `var`, like `isUp` and `isHonest`.
+  /// property, so those that are read with every message are plain variables.
+  var index: Int
   package var id: ReplicaID
-  package let signer: Signer
-  /// Keys added after the start.
-  var laterSigners: [Signer] = []
-  /// The checkpoint from which it started without a journal; every later start needs it, too.
-  var trusted: TrustedCheckpoint?
-  package var host: Host
-  /// The installed application and its latest revision, in their first state.
-  var program: Deployment
-  let latestProgram: Deployment
-  /// Programs with different bugs have different states, but the same replies.
-  var bug: Int?
-  /// The last checkpoint that it has taken, and the last one at which its state wasn't that of the
-  /// others.
-  var lastCheckpoint: SequenceNumber = 0
-  var lastWrongVote: SequenceNumber = 0
-  var solver: @Sendable (any Provable) -> Ruling = { $0.judgeInThisProcess() }
-  /// Whether it is down because of its program.
-  var isOutdated = false
-  package var disk = Disk()
-  /// The copies of its disk, by the fault that took them.
-  var copies: [Int: Disk] = [:]
-  /// The ends of its journal, which are the numbers of its writes.
-  var ends = Journal.Ends<UInt64>()
-  var writes: UInt64 = 0
-  var clock = LocalClock()
-  var processor = Processor()
-  var state = State.running {
+  package var state = State.running {
     didSet { isUp = state != .down }
   }
-  /// Whether it is running or suspended.
+  /// Whether it is running or paused.
   package var isUp = true
-  /// The number of restarts. Events for earlier lives are ignored.
-  var life: UInt32 = 0
+  /// Whether it has no adversary.
+  var isHonest = true
+
+  package var host: Host
+  package var disk: Disk
+  var processor: Processor
+  var tasks: Tasks
+  var alarm = HostAlarm()
+  var clock: LocalClock
   /// The number of actions before a crash; nil if none is pending.
   var actionsLeft: Int?
-  /// Whether its host sends reports. A new host always does.
-  var isObserved = true
-  /// Nil unless the journal is checked.
-  var journalWatch: JournalWatch?
-  var timeouts = TimeoutRules()
-  /// The state that correct members have at least, by the offers that this machine got in its
-  /// present life.
-  var oldestUsefulState: SequenceNumber = 0
-  /// The receivers of its latest questions for a state, and the epoch that it knew of then.
-  var stateQuestions: (receivers: [ReplicaID], knownEpoch: Epoch) = ([], 0)
-  /// The last block whose results it has sent with this journal.
-  var repliedUpTo: SequenceNumber = 0
-  /// The highest number of each client whose result it has sent, with its block.
-  var repliedNumbers: [PublicKey: (number: UInt64, sequence: SequenceNumber, at: Micros)] = [:]
-  /// The executions in progress, by their tasks.
-  var executions: [UInt32: ExecutionJob] = [:]
-  /// The events that occurred while it was suspended.
-  var missed: [UInt64] = []
-  /// The actions in progress, by number.
-  var tasks: [UInt32: HostAction] = [:]
-  /// The number of the last task, in all lives.
-  var lastTask: UInt32 = 0
-  /// Whether frames have arrived that the host's next turn will look at.
-  var hasTurn = false
-  /// The time and number of the next alarm.
-  var alarm: (due: Micros, number: UInt32)?
-  var alarms: UInt32 = 0
+  /// Whether frames have arrived that the host hasn't looked at.
+  var hasNewFrames = false
   /// The last reported metrics.
   var gauges = ReplicaGauges()
+
+  /// Its first key, and those for later epochs.
+  private(set) var signers: [Signer]
+  /// The checkpoint from which it started without a journal; every later start needs it, too.
+  private(set) var trusted: TrustedCheckpoint?
+  /// The number of restarts.
+  private(set) var life: UInt32 = 0
+  /// Programs with different bugs have different states, but the same replies.
+  private(set) var bug: Int?
+  /// The last checkpoint at which its state wasn't that of the others.
+  private(set) var lastWrongVote: SequenceNumber = 0
   /// Whether pages on its disk were ever damaged.
-  var wasDamaged = false
-  var adversary: (any Adversary)? {
-    didSet { isHonest = adversary == nil }
-  }
-  /// Whether it has no adversary. It is read with every delivery.
-  var isHonest = true
-  /// The misbehaviour of its adversary.
-  var misbehaviour = MisbehaviourCounts()
-  /// The number of its adversary's coalition.
-  var coalition = 0
-  /// The random choices of the adversary.
-  var adversaryDraw: Draw
-  /// The random failures of the disk.
-  var diskDraw: Draw
-  /// The random durations of tasks.
-  var taskDraw: Draw
+  private(set) var wasDamaged = false
+  private(set) var interceptor: Interceptor?
+
+  /// The installed application and its latest revision, in their first state.
+  private var program: Deployment
+  private let latestProgram: Deployment
+  /// Whether it is down because of its program.
+  private var isOutdated = false
+  let solver: @Sendable (any Provable) -> Ruling
+  private var lastCheckpoint: SequenceNumber = 0
+  /// The events that occurred while it was paused.
+  private var missed: [ScheduledEvent] = []
+  /// The copies of its disk, by the fault that took them.
+  private var copies: [Int: Disk] = [:]
+  /// The ends of its journal, which are the numbers of its writes.
+  private var ends = Journal.Ends<UInt64>()
+  private var writes: UInt64 = 0
+  private var diskDraw: Draw
+  private let adversaryDraw: Draw
+
+  /// The offset of the second twins' clocks in microseconds, so that twins propose different blocks.
+  private static let twinOffset: Int64 = 1_000
 
   init(
-    id: ReplicaID, signer: Signer, genesis: Genesis, scheme: SignatureScheme,
-    application: Deployment, beginningWith former: Deployment? = nil,
-    disk: Disk, clock: LocalClock, diskDraw: Draw
+    _ index: Int, signer: Signer, application: Deployment, disk: consuming Disk, draw: Draw,
+    in environment: borrowing Environment
   ) throws {
-    self.disk = disk
-    self.clock = clock
+    let configuration = environment.configuration
+    let genesis = environment.genesis
+    let id = environment.fabric.names[index]
+    disk.journal += configuration.origin.records(of: id, signer: signer, in: genesis)
+    disk.owner = Journal.Owner(genesis: genesis.digest, replica: id)
+    disk.syncTime = configuration.usualSyncTime
+    let awaitsUpgrade =
+      configuration.successor == nil && application.revision < application.settings.revision
+    self.index = index
     self.id = id
-    self.signer = signer
-    host = try Host(
-      genesis: genesis, identity: id, signer: signer, scheme: scheme,
-      journal: disk.journal, pages: disk.worker.pages, at: clock.moment(at: 0),
-      application: former ?? application)
-    program = former ?? application
+    signers = [signer]
+    program = (awaitsUpgrade ? application.predecessor : nil) ?? application
     latestProgram = application
-    self.disk.owner = Journal.Owner(genesis: genesis.digest, replica: id)
-    self.diskDraw = diskDraw.split("disk")
-    adversaryDraw = diskDraw.split("malice")
-    taskDraw = diskDraw.split("attention")
+    solver = configuration.solver(of: index)
+    clock = LocalClock(from: configuration.origin.time)
+    host = try Host(
+      genesis: genesis, identity: id, signer: signer, scheme: environment.scheme,
+      journal: disk.journal, pages: disk.worker.pages, at: clock.moment(at: 0),
+      application: program)
+    self.disk = disk
+    processor = Processor(of: index, configuration)
+    tasks = Tasks(draw: draw.split("attention"))
+    diskDraw = draw.split("disk")
+    adversaryDraw = draw.split("malice")
+
+    if index >= configuration.names { clock.step(by: Self.twinOffset) }
+    if configuration.asleep.contains(index) {
+      state = .down
+      isUp = false
+    }
+    configureHost(configuration)
   }
 
+  private mutating func configureHost(_ configuration: Cluster.Configuration) {
+    host.sources = configuration.sources(of: Int(id.rawValue))
+    host.checkingThreads = configuration.cores
+    host.solverConcurrency = configuration.cores
+  }
+
+  /// Its first key.
+  package var signer: Signer { signers[0] }
+
+  /// Whether the simulator has left it able to vote.
+  var isFit: Bool { !disk.awaitsFirstVote }
+
+  /// The latest revision that its program knows.
+  var revision: Int { program.settings.revision }
+
+  package var misbehaviour: MisbehaviourCounts { interceptor?.misbehaviour ?? MisbehaviourCounts() }
+
   package func ruling(on claim: any Provable) -> Ruling { solver(claim) }
+
+  /// Gives it a further key, for a later epoch.
+  mutating func add(_ signer: Signer) {
+    host.add(signer)
+    signers.append(signer)
+  }
+
+  // MARK: Adversaries
+
+  /// Gives an adversary control, in the coalition with this number.
+  mutating func corrupt(
+    with adversary: any Adversary, coalition: Int, in environment: inout Environment
+  ) {
+    isHonest = false
+    interceptor = interceptor ?? Interceptor(draw: adversaryDraw)
+    intercept { $0.install(adversary, coalition: coalition, at: &$1, in: &environment) }
+  }
+
+  /// Calls its interceptor. Returns nil if it has none.
+  @discardableResult
+  mutating func intercept<Result>(_ body: (inout Interceptor, inout Machine) -> Result?) -> Result?
+  {
+    guard var interceptor = interceptor.take() else { return nil }
+    defer { self.interceptor = consume interceptor }
+    return body(&interceptor, &self)
+  }
+
+  // MARK: Pauses and crashes
+
+  mutating func pause(on fabric: inout Fabric) {
+    guard state == .running else { return }
+    state = .paused
+    fabric.emit(.reports, index, .paused)
+  }
+
+  mutating func resume(on fabric: inout Fabric) {
+    guard state == .paused else { return }
+    state = .running
+    fabric.emit(.reports, index, .resumed)
+    for event in missed { fabric.queue.schedule(event.ticket, at: fabric.now) }
+    missed.removeAll()
+  }
+
+  /// Keeps an event until the pause ends. Returns false if the machine isn't paused.
+  mutating func postpones(_ event: ScheduledEvent) -> Bool {
+    guard state == .paused else { return false }
+    missed.append(event)
+    return true
+  }
+
+  /// Whether it can handle an event now. If it is paused, the event waits.
+  mutating func isReady(for event: ScheduledEvent) -> Bool {
+    !postpones(event) && state == .running
+  }
+
+  /// Loses all that isn't on its disk.
+  mutating func crash(on fabric: inout Fabric) {
+    guard isUp else { return }
+    for event in missed {
+      switch event.kind {
+      case .delivery, .receipt, .verified: fabric.packets.settle(event.number)
+      // Adversaries survive a crash.
+      case .adversary, .restart: fabric.queue.schedule(event.ticket, at: fabric.now)
+      default: break
+      }
+    }
+    missed.removeAll()
+    state = .down
+    actionsLeft = nil
+    hasNewFrames = false
+    disk.losePower(&diskDraw)
+    tasks.removeAll()
+    alarm.cancel()
+    processor.reset(on: &fabric)
+    for client in fabric.clients { fabric.breakConnection(between: index, client, at: fabric.now) }
+    fabric.emit(.reports, index, .died)
+  }
+
+  /// Starts a crashed machine, and cancels a pending crash. If it has no journal, it starts from
+  /// the `recent` checkpoint. Returns the reason if it stays down.
+  @discardableResult
+  mutating func restart(trusting recent: TrustedCheckpoint?, in environment: inout Environment)
+    -> Observation.Unfitness?
+  {
+    actionsLeft = nil
+    guard !isUp else { return nil }
+    let unfitness = restore(trusting: recent, in: environment)
+    if let unfitness {
+      environment.fabric.emit(.reports, index, .unfit(unfitness))
+      guard unfitness == .journalDamaged else { return unfitness }
+    }
+    environment.checker.recordRestart(of: &self, hasJournal: unfitness == nil)
+    environment.connections?.recordRestart(of: index)
+    environment.fabric.emit(.reports, index, .started(life: life))
+    if environment.fabric.log.observed.contains(.seam), host.engine.replica.isTrusted {
+      let root = host.application.state.savedRoot
+      environment.fabric.emit(.seam, index, .restored(host.engine.replica.executed, root: root))
+    }
+    configureHost(environment.configuration)
+    perform(in: &environment)
+    return nil
+  }
+
+  /// Makes a new host from the disk, or without it if the journal is damaged.
+  private mutating func restore(
+    trusting recent: TrustedCheckpoint?, in environment: borrowing Environment
+  ) -> Observation.Unfitness? {
+    var records: [Journal.Record]?
+    do {
+      records = try (try? disk.stored()).map(
+        Journal.Owner(genesis: environment.genesis.digest, replica: id).records)
+      if !ends.admits({ $0 == disk.end }) { records = nil }
+      if records?.isEmpty ?? true, let recent,
+        recent.certificate.sequence >= trusted?.certificate.sequence ?? 0
+      {
+        trusted = recent
+      }
+      host = try Host(
+        genesis: environment.genesis, from: trusted, identity: id, signer: signer,
+        others: Array(signers.dropFirst()), scheme: environment.scheme, journal: records ?? [],
+        hasLostVotes: records == nil, nonce: UInt64(life) + 1, pages: disk.worker.pages,
+        at: clock.moment(at: environment.fabric.now), application: program)
+    } catch {
+      isOutdated = error is Outdated
+      return switch error {
+      case is Outdated: .outdatedProgram
+      case Journal.Owner.Failure.otherReplica: .foreignJournal
+      case Host.Failure.outdatedStart: .outdatedStart
+      default: .journalUnreadable
+      }
+    }
+    if records == nil {
+      disk.moveJournalAside(for: life + 1)
+      ends.recordLoss()
+    } else {
+      ends.recordStart { [end = disk.end] in $0 == end }
+    }
+    isOutdated = false
+    state = .running
+    life &+= 1
+    return records == nil ? .journalDamaged : nil
+  }
+
+  /// The network needs a revision that its program doesn't know.
+  mutating func stopAsOutdated(on fabric: inout Fabric) {
+    isOutdated = true
+    crash(on: &fabric)
+  }
+
+  // MARK: Its journal
 
   /// Notes where the journal ends after the write in progress.
   mutating func recordEndOfJournal() {
@@ -135,15 +295,94 @@ package struct Machine: HostHarness, Sendable {
     }
   }
 
-  /// Crashes the machine.
-  mutating func die() {
-    state = .down
-    actionsLeft = nil
+  mutating func recordDivergence() { lastWrongVote = lastCheckpoint }
+
+  // MARK: Faults of its disk
+
+  /// Flips a bit of the journal, which is detected at the next restart.
+  mutating func flipBit() { _ = disk.flipBit(&diskDraw) }
+
+  /// Damages pages of the state, which is detected when they are read.
+  mutating func damageState() {
+    disk.damagePages(&diskDraw)
+    wasDamaged = true
+    host.read(from: disk.worker.pages)
+  }
+
+  /// Fills the disk, or frees it. Like a node, a machine waits for space.
+  mutating func setDisk(isFull: Bool, on fabric: inout Fabric) {
+    disk.isFull = isFull
+    for event in exchange(&disk.stalled, with: []) {
+      fabric.queue.schedule(event.ticket, at: fabric.now)
+    }
+  }
+
+  // MARK: Its operator
+
+  /// Begins the work of an operator, or a mistake. `neighbour` is the disk of another machine.
+  mutating func begin(
+    _ operation: Fault.Operation, cause: Int, neighbour: Disk, trusting recent: TrustedCheckpoint?,
+    in environment: inout Environment
+  ) {
+    switch operation {
+    case .install: restart(trusting: recent, in: &environment) { $0.program = $0.latestProgram }
+    case .bug:
+      environment.fabric.emit(.reports, index, .flawed)
+      restart(trusting: recent, in: &environment) { $0.bug = cause }
+    case .rollBack:
+      var copy = disk
+      // An older copy may be admitted until the replica votes again.
+      if host.engine.replica.hasLostVotes {
+        copy.number = 1 << 31 | UInt32(truncatingIfNeeded: cause)
+        environment.checker.recordCopy(ofJournal: disk.number, as: copy.number, of: id)
+      }
+      copies[cause] = copy
+    case .wipe:
+      copies[cause] = disk
+      restart(trusting: recent, in: &environment) { $0.mount(.missing) }
+    case .misplace:
+      guard neighbour.owner?.record != disk.owner?.record, (try? neighbour.stored().count) ?? 0 > 1
+      else { return }
+      crash(on: &environment.fabric)
+      let own = exchange(&disk, with: neighbour)
+      if restart(trusting: recent, in: &environment) == nil {
+        environment.fabric.report("it runs with another replica's journal", at: index)
+      }
+      disk = own
+    }
+  }
+
+  mutating func end(
+    _ operation: Fault.Operation, cause: Int, trusting recent: TrustedCheckpoint?,
+    in environment: inout Environment
+  ) {
+    switch operation {
+    case .install, .misplace: restart(trusting: recent, in: &environment)
+    case .bug: restart(trusting: recent, in: &environment) { $0.bug = nil }
+    case .wipe, .rollBack:
+      restart(trusting: recent, in: &environment) {
+        $0.mount($0.copies.removeValue(forKey: cause) ?? $0.disk)
+      }
+    }
+  }
+
+  /// Stops the machine for a change. If it had crashed, it stays down.
+  private mutating func restart(
+    trusting recent: TrustedCheckpoint?, in environment: inout Environment,
+    after change: (inout Machine) -> Void
+  ) {
+    let shouldRun = isUp || isOutdated
+    crash(on: &environment.fabric)
+    change(&self)
+    if shouldRun { restart(trusting: recent, in: &environment) }
+  }
+
+  /// Replaces the content of the disk.
+  private mutating func mount(_ other: Disk) {
+    let old = exchange(&disk, with: other)
     disk.losePower(&diskDraw)
-    missed.removeAll()
-    tasks = [:]
-    hasTurn = false
-    timeouts = TimeoutRules()
-    alarm = nil
+    disk.owner = old.owner
+    disk.syncTime = old.syncTime
+    disk.isFull = old.isFull
   }
 }

@@ -1,9 +1,11 @@
+import Witan
+
 /// The machines of a cluster. Unlike an array, it gives access to a property without copying the
 /// whole machine in unoptimised builds, where copies took a third of the time.
 package struct Machines: RandomAccessCollection, Sendable {
   /// A machine on the heap. It is changed only if it is uniquely referenced, so that the collection
   /// has value semantics.
-  private final class Position: @unchecked Sendable {
+  private final class Box: @unchecked Sendable {
     let machine: UnsafeMutablePointer<Machine>
 
     init(_ machine: Machine) {
@@ -17,7 +19,7 @@ package struct Machines: RandomAccessCollection, Sendable {
     }
   }
 
-  private var boxes: [Position] = []
+  private var boxes: [Box] = []
 
   package var startIndex: Int { 0 }
   package var endIndex: Int { boxes.count }
@@ -36,10 +38,38 @@ package struct Machines: RandomAccessCollection, Sendable {
 
   @inline(never)
   private mutating func copy(_ index: Int) {
-    boxes[index] = Position(boxes[index].machine.pointee)
+    boxes[index] = Box(boxes[index].machine.pointee)
   }
 
   mutating func append(_ machine: Machine) {
-    boxes.append(Position(machine))
+    boxes.append(Box(machine))
+  }
+}
+
+extension Machines {
+  /// The state root of each machine's application.
+  package var stateRoots: [Digest] { map(\.host.application.root) }
+
+  /// The one of some machines that has executed most.
+  package func mostAdvanced(of machines: some Sequence<Int>) -> Int? {
+    machines.max { self[$0].host.engine.replica.executed < self[$1].host.engine.replica.executed }
+  }
+
+  /// The members, parameters and pending changes in the latest state of some machines.
+  func governance(among machines: NodeSet) -> Governance {
+    self[mostAdvanced(of: machines) ?? 0].host.governance
+  }
+
+  /// The latest stable checkpoint of those of some machines that are up, as an operator would fetch
+  /// it.
+  func latestCheckpoint(among machines: some Sequence<Int>) -> TrustedCheckpoint? {
+    machines.filter { self[$0].isUp }.compactMap { index in
+      let host = self[index].host
+      return host.stableCheckpoint.flatMap {
+        try? TrustedCheckpoint(
+          $0, members: host.engine.replica.currentMembers,
+          formerMembers: host.verifier.members(of: $0.epoch))
+      }
+    }.max { $0.certificate.sequence < $1.certificate.sequence }
   }
 }

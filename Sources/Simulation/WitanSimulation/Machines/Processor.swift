@@ -1,14 +1,27 @@
 import Witan
 
-/// The cores of a machine and the packets that wait for them.
+/// The cores of a machine and the packets that wait for them, if work takes virtual time.
 ///
-/// Each sender has its own bounded queue, and the queues are served in turns, as in a node's
+/// ```
+/// packet ──▶ its sender's queue ──▶ a core verifies ──▶ the replica's thread ──▶ departure
+///                  └─▶ lost if full                     executes and signs
+/// ```
+///
+/// Each sender has its own bounded queue, and the queues are served round-robin, as in a node's
 /// `Inbox`.
 struct Processor: Sendable {
+  let costs: Costs
+  /// Whether any work takes time. It is read with every message.
+  let hasCosts: Bool
+  /// The number of packets of one sender that may wait.
+  let queueLimit: Int
+  private let machine: Int
+  private let cores: Int
+
   /// The packets that cores are verifying.
-  var running: [UInt32] = []
+  private var verifying: [UInt32] = []
   /// The time until which the replica's thread signs or executes.
-  var busyUntil: Micros = 0
+  private var busyUntil: Micros = 0
   /// The queues that aren't empty, the next one first.
   private var queues: [(sender: Int, packets: ArraySlice<UInt32>)] = []
   /// The sums of the words of verified signatures, which are cheaper to look up.
@@ -17,20 +30,78 @@ struct Processor: Sendable {
   /// The number of signatures that a node remembers.
   private static let memory = 1 << 16
 
+  init(of machine: Int, _ configuration: Cluster.Configuration) {
+    self.machine = machine
+    costs = configuration.costs
+    hasCosts = costs != .free
+    cores = configuration.cores
+    queueLimit = 4 * Int(min(configuration.parameters.window, 1_024)) + 64
+  }
+
   var waiting: [UInt32] { queues.flatMap(\.packets) }
 
-  /// Queues a packet; returns false if its sender has `limit` waiting.
-  mutating func enqueue(_ packet: UInt32, from sender: Int, limit: Int) -> Bool {
+  /// Drops the work of a machine that crashed.
+  mutating func reset(on fabric: inout Fabric) {
+    for packet in waiting { fabric.packets.settle(packet) }
+    verifying = []
+    busyUntil = 0
+    queues = []
+    verified = []
+  }
+
+  // MARK: The replica's thread
+
+  /// Occupies the thread; returns the time at which it is done.
+  mutating func spend(_ work: Micros, at now: Micros) -> Micros {
+    busyUntil = max(now, busyUntil) + work
+    return busyUntil
+  }
+
+  /// Returns the time at which a replica has signed a message.
+  mutating func sign(_ message: Message, as replica: ReplicaID, at now: Micros) -> Micros {
+    var signatures: UInt64 = message.signed?.signer == replica ? 1 : 0
+    if case .newView(let newView) = message {
+      signatures *= UInt64(1 + newView.body.proposals.count)
+    }
+    return spend(costs.sign * signatures, at: now)
+  }
+
+  // MARK: Verifying
+
+  /// Queues a packet; returns false if its sender's queue is full.
+  mutating func enqueue(_ packet: UInt32, from sender: Int) -> Bool {
     guard let index = queues.firstIndex(where: { $0.sender == sender }) else {
       queues.append((sender, [packet]))
       return true
     }
-    guard queues[index].packets.count < limit else { return false }
+    guard queues[index].packets.count < queueLimit else { return false }
     queues[index].packets.append(packet)
     return true
   }
 
-  mutating func dequeue() -> UInt32? {
+  /// Gives waiting packets to idle cores. One of several cores belongs to the replica's thread.
+  /// Votes that the replica no longer needs cost nothing.
+  mutating func startVerifying(
+    on fabric: inout Fabric, skipping isRedundant: (SignedStatement) -> Bool
+  ) {
+    while verifying.count < max(1, cores - 1), let packet = dequeue() {
+      verifying.append(packet)
+      let content = fabric.packets.content(at: packet)
+      var vote: SignedStatement?
+      if case .message(let message) = content { vote = message.signed }
+      let work = vote.map(isRedundant) == true ? 0 : work(on: content)
+      let end = cores == 1 ? max(fabric.now, busyUntil) + work : max(fabric.now + work, busyUntil)
+      fabric.queue.schedule(.verified, node: machine, number: packet, at: end)
+    }
+  }
+
+  func isVerifying(_ packet: UInt32) -> Bool { verifying.contains(packet) }
+
+  mutating func endVerifying(_ packet: UInt32) {
+    if let core = verifying.firstIndex(of: packet) { verifying.remove(at: core) }
+  }
+
+  private mutating func dequeue() -> UInt32? {
     guard !queues.isEmpty else { return nil }
     var queue = queues.removeFirst()
     let packet = queue.packets.popFirst()
@@ -39,7 +110,7 @@ struct Processor: Sendable {
   }
 
   /// The time to hash a packet and to verify those of its signatures that are new.
-  mutating func work(on content: Packet.Content, at costs: Costs) -> Micros {
+  private mutating func work(on content: Packet.Content) -> Micros {
     if verified.count > Self.memory { verified.removeAll(keepingCapacity: true) }
     var signatures: UInt64 = 0
     var bytes: Int = 0

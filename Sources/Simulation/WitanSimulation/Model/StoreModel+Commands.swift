@@ -77,11 +77,11 @@ extension StoreModel {
 
   /// Each revision adds an index.
   mutating func write(item key: UInt8, _ value: [UInt8]?) throws {
-    _ = try read(Mixed.items[key].key, price: 1 + 2 * revision)
+    for _ in 0..<2 * revision { try pay(1) }
+    _ = try read(Mixed.items[key].key)
     let old = data.items[key]
     let changes = [(old?.first, value?.first), (old?.last, value?.last)].prefix(revision).filter(!=)
-    try occupy(-Self.spaceStep * changes.count { $0.0 != nil })
-    try occupy(Self.spaceStep * changes.count { $0.1 != nil })
+    try occupy(Self.spaceStep * (changes.count { $0.1 != nil } - changes.count { $0.0 != nil }))
     try write(Mixed.items[key].key, value.map { try CBOR.encode($0) })
     data.items[key] = value
   }

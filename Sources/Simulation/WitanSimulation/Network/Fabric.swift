@@ -3,7 +3,15 @@ import WitanDraw
 
 /// What all parts of a cluster share: virtual time, the network with its packets, and the log of
 /// observations.
-struct Fabric: Sendable {
+///
+/// Nodes are numbered: machines first (one for each replica, then the second machines of twins),
+/// then clients.
+package struct Fabric: Sendable {
+  /// The cause of faults that aren't planned.
+  package static let byHand = -1
+  /// The assumed size of messages from and to clients.
+  static let clientMessageSize = 256
+
   var now: Micros = 0
   var queue = EventQueue()
   /// The number of events so far, and of delivered packets.
@@ -12,27 +20,42 @@ struct Fabric: Sendable {
   var network: Network
   var packets = PacketStore()
   var log: ObservationLog
+  var byzantine: ByzantineMachines
   /// The replica of each machine, and the machines of each replica.
-  var names: [ReplicaID]
-  var homes: [[Int]]
+  let names: [ReplicaID]
+  let homes: [[Int]]
   /// The machines that began as followers. A broadcast reaches only those that its sender knows as
   /// members.
   let followers: Range<Int>
-  var seatedFollowers: [Int] = []
-  /// The last observed partition of the machines.
-  var parts: [Int] = []
-  private var countsTraffic: Bool
+  let clients: Range<Int>
 
-  init(_ configuration: Cluster.Configuration, names: [ReplicaID], draw: Draw) {
-    self.names = names
-    followers = configuration.names - configuration.followers..<configuration.names
-    homes = Array(repeating: [], count: configuration.names)
-    for (machine, name) in names.enumerated() { homes[Int(name.rawValue)].append(machine) }
-    network = Network(
-      nodes: names.count + configuration.clients,
-      conditions: configuration.conditions, draw: draw)
+  private var seatedFollowers: [Int] = []
+  /// The kinds of message that are lost at present.
+  private var losses: [(kinds: MessageKinds, receivers: NodeSet, cause: Int)] = []
+  /// The last observed partition of the machines.
+  private var parts: [Int] = []
+  private let countsTraffic: Bool
+
+  init(_ configuration: Cluster.Configuration, draw: Draw) {
+    let twins = configuration.twinnedReplicas
+    names = (Array(0..<configuration.names) + twins).map { ReplicaID(UInt32($0)) }
+    var homes = (0..<configuration.names).map { [$0] }
+    for (second, replica) in zip(configuration.names..., twins) { homes[replica].append(second) }
+    self.homes = homes
+    followers = configuration.followerIndices
+    clients = names.count..<names.count + configuration.clients
+    byzantine = ByzantineMachines(twins: NodeSet(twins.flatMap { homes[$0] }))
+    network = Network(nodes: clients.upperBound, conditions: configuration.conditions, draw: draw)
     log = ObservationLog(watching: configuration.watch, isDigested: configuration.keepsLog)
     countsTraffic = configuration.keepsLog
+  }
+
+  var correctMachines: NodeSet { NodeSet(names.indices.filter { !byzantine.faulty.contains($0) }) }
+
+  var typicalLatency: Micros { Micros(network.conditions.quality.latency.median) }
+
+  func replicas(besides own: ReplicaID) -> [ReplicaID] {
+    names[..<homes.count].filter { $0 != own }
   }
 
   func homes(of id: ReplicaID) -> [Int] {
@@ -46,7 +69,29 @@ struct Fabric: Sendable {
     log.add(Observation(time: now, node: node, event: event()), of: kind, isSetup: events == 0)
   }
 
+  /// Reports that a machine has broken a rule, unless the fault is nil.
+  mutating func report(_ fault: String?, kind: Violation.Kind = .contradiction, at machine: Int) {
+    if let fault { emit(.reports, machine, .lapsed(fault, kind: kind)) }
+  }
+
   // MARK: Packets
+
+  /// Chooses the followers that the next broadcast reaches.
+  mutating func findSeatedFollowers(among members: Membership) {
+    seatedFollowers = members.members.map { Int($0.id.rawValue) }.filter(followers.contains)
+  }
+
+  /// Delivers a request that no client has sent to some replicas, by default to all, after a delay.
+  package mutating func send(
+    _ request: Request, to receivers: [ReplicaID]? = nil, after delay: Micros = 0
+  ) {
+    emit(.clients, clients.upperBound, .asked(request))
+    let packet = packets.add(.request(request), from: 0, size: Self.clientMessageSize)
+    for index in receivers?.flatMap(homes(of:)) ?? Array(names.indices) {
+      schedule(packet, for: index, at: now + delay)
+    }
+    settleUnsent(packet)
+  }
 
   /// Sends a message to one replica or to all others.
   mutating func transmit(
@@ -87,10 +132,7 @@ struct Fabric: Sendable {
     settleUnsent(position)
   }
 
-  /// The assumed size of messages from and to clients.
-  static let clientMessageSize = 256
-
-  mutating func route(
+  private mutating func route(
     _ position: UInt32, from index: Int, to targets: some Sequence<Int>, at departure: Micros
   ) {
     let message = network.nextMessage(from: index)
@@ -126,7 +168,7 @@ struct Fabric: Sendable {
   }
 
   /// Removes a packet that has no receivers.
-  mutating func settleUnsent(_ index: UInt32) {
+  private mutating func settleUnsent(_ index: UInt32) {
     if packets[index].pending == 0 { packets.remove(index) }
   }
 
@@ -151,6 +193,32 @@ struct Fabric: Sendable {
     }
     let sender = packets[index].sender
     emit(.deliveries, target, .lost(message, from: sender))
+  }
+
+  mutating func emitRejection(_ rejection: Rejection, of packet: UInt32, at machine: Int) {
+    var signed: SignedStatement?
+    if case .message(let message) = packets.content(at: packet) { signed = message.signed }
+    let report = Report.rejected(rejection, kind: signed?.statement.kind, from: signed?.signer)
+    emit(.reports, machine, .report(report))
+  }
+
+  /// A packet arrives at a node with limited bandwidth, which may still be receiving earlier ones.
+  mutating func beginReceiving(_ packet: UInt32, at node: Int) {
+    guard let time = network.receipt(at: node, bytes: packets[packet].size, now: now) else {
+      return drop(packet, at: node)
+    }
+    queue.schedule(.receipt, node: node, number: packet, at: time)
+  }
+
+  /// Whether a packet that has arrived is lost to a fault that began after it was sent.
+  @inline(__always)
+  mutating func loses(_ packet: UInt32, at node: Int) -> Bool {
+    let sender = packets[packet].sender
+    if network.hasCuts, network.isCut(from: sender, to: node) { return true }
+    guard !losses.isEmpty, case .message(let message) = packets.content(at: packet),
+      !byzantine.intercepted.contains(sender)
+    else { return false }
+    return losses.contains { $0.receivers.contains(node) && $0.kinds.contains(message.kind) }
   }
 
   /// Loses a packet that has arrived.
@@ -180,7 +248,7 @@ struct Fabric: Sendable {
   }
 
   /// The replica at the other end of the connection.
-  mutating func sender(of index: UInt32) -> ReplicaID { names[packets[index].sender] }
+  private mutating func sender(of index: UInt32) -> ReplicaID { names[packets[index].sender] }
 
   /// The size of a message. If sizes aren't needed, only votes have one, to avoid encoding the
   /// others.
@@ -196,6 +264,96 @@ struct Fabric: Sendable {
     let statement = Statement(.prepare, epoch: 0, digest: .zero)
     return Message.prepare(statement.signed(by: 0, with: signer, chain: .zero)).encoded.count
   }()
+
+  /// A real connection loses a frame only when it breaks, which its client notices.
+  mutating func breakConnection(between one: Int, _ other: Int, at time: Micros) {
+    let client = max(one, other) - names.count
+    guard client >= 0 else { return }
+    queue.schedule(.brokenConnection, node: client, number: UInt32(min(one, other)), at: time)
+  }
+
+  /// The times at which a test's own message arrives: none if it is lost, and two if it is
+  /// duplicated. A link that is clogged or damages the message loses it.
+  package mutating func arrivals(ofBytes size: Int, from sender: Int, to receiver: Int) -> [Micros]
+  {
+    let message = network.nextMessage(from: sender)
+    let fate = network.fate(of: message, from: sender, to: receiver, bytes: size, at: now)
+    return fate.flippedBit == nil ? [fate.arrival, fate.echo].compactMap(\.self) : []
+  }
+
+  // MARK: Faults
+
+  package var conditions: Conditions {
+    get { network.conditions }
+    set { network.set(newValue) }
+  }
+
+  /// Whether messages can get through from one node to another.
+  package func carries(from sender: Int, to receiver: Int) -> Bool {
+    network.carries(from: sender, to: receiver)
+  }
+
+  /// Whether messages between two nodes get through in both directions.
+  func connects(_ one: Int, _ other: Int) -> Bool {
+    carries(from: one, to: other) && carries(from: other, to: one)
+  }
+
+  /// Splits the machines into groups, in addition to other cuts. Those in no group are isolated.
+  package mutating func partition(_ groups: [NodeSet], cause: Int = byHand) {
+    network.cut(Cut.between(groups, of: names.count, cause: cause))
+    emitParts()
+  }
+
+  /// Drops messages from some machines to others, in one direction.
+  package mutating func cut(from senders: NodeSet, to receivers: NodeSet, cause: Int = byHand) {
+    network.cut([Cut(cause: cause, senders: senders, receivers: receivers)])
+    emitParts()
+  }
+
+  mutating func cutClients(from machines: NodeSet, cause: Int) {
+    network.cut([
+      Cut(cause: cause, senders: NodeSet(clients), receivers: machines),
+      Cut(cause: cause, senders: machines, receivers: NodeSet(clients)),
+    ])
+  }
+
+  /// Holds messages from some machines to others until the fault is mended.
+  mutating func clog(from senders: NodeSet, to receivers: NodeSet, cause: Int = byHand) {
+    network.clog(Clog(cause: cause, senders: senders, receivers: receivers))
+    emitParts()
+  }
+
+  /// Loses some kinds of message from correct machines.
+  mutating func lose(_ kinds: MessageKinds, at receivers: NodeSet, cause: Int) {
+    losses.append((kinds, receivers, cause))
+  }
+
+  /// Changes the quality of some links.
+  package mutating func set(
+    _ quality: LinkQuality, from senders: NodeSet, to receivers: NodeSet, cause: Int = byHand
+  ) {
+    network.set(quality, from: senders, to: receivers, cause: cause)
+  }
+
+  /// Changes the quality of all links of a node, replacing an earlier change; nil removes it.
+  package mutating func setQuality(_ quality: LinkQuality?, of node: Int) {
+    let cause = Self.byHand - 1 - node
+    mend(cause)
+    guard let quality else { return }
+    set(quality, from: [node], to: NodeSet(0..<network.nodes), cause: cause)
+    set(quality, from: NodeSet(0..<network.nodes), to: [node], cause: cause)
+  }
+
+  /// Gives some machines and all clients good links among each other. Other faults stay.
+  mutating func favour(_ machines: NodeSet) {
+    for index in losses.indices {
+      for machine in machines { losses[index].receivers.remove(machine) }
+    }
+    network.favour(NodeSet(Array(machines) + clients))
+  }
+
+  /// Removes all cuts, clogs and changes of links. Held messages are sent.
+  package mutating func heal() { mend(nil) }
 
   /// Removes the faults of a cause, or all of them, and sends the packets that they held.
   mutating func mend(_ cause: Int?) {
@@ -213,12 +371,28 @@ struct Fabric: Sendable {
         packets.settle(index)
       }
     }
+    losses.removeAll { $0.cause == cause ?? $0.cause }
+    emitParts()
   }
 
-  /// A real connection loses a frame only when it breaks, which its client notices.
-  mutating func breakConnection(between one: Int, _ other: Int, at time: Micros) {
-    let client = max(one, other) - names.count
-    guard client >= 0 else { return }
-    queue.schedule(.brokenConnection, node: client, number: UInt32(min(one, other)), at: time)
+  /// Reports which machines are connected, directly or through others, if that changed.
+  mutating func emitParts() {
+    guard log.observed.contains(.figures) else { return }
+    var latest = [Int](repeating: -1, count: names.count)
+    var count = 0
+    for first in names.indices where latest[first] < 0 {
+      latest[first] = count
+      var near = [first]
+      while let node = near.popLast() {
+        for other in names.indices where latest[other] < 0 && connects(node, other) {
+          latest[other] = count
+          near.append(other)
+        }
+      }
+      count += 1
+    }
+    let before = parts.isEmpty ? latest.map { _ in 0 } : parts
+    parts = latest
+    if latest != before { emit(.figures, 0, .parted(latest)) }
   }
 }

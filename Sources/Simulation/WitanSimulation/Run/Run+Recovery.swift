@@ -41,7 +41,7 @@ extension Run {
     var successor = try Cluster(succeeding: cluster, by: succession)
     if agreed == succession.lastKept, agreed == oracle.state.frontier,
       !oracle.state.mayHaveCertifiedBug,
-      successor.stateRoots[0] != oracle.state.reference.root
+      successor.machines[0].host.application.root != oracle.state.reference.root
     {
       return "changes the state"
     }
@@ -66,5 +66,31 @@ extension Run {
       }
     }
     return "doesn't resume the network: \(Diagnosis(of: successor))"
+  }
+}
+
+extension Cluster {
+  /// A network of correct machines under a successor genesis. The first has the recovered data.
+  init(succeeding old: Cluster, by succession: Succession) throws {
+    var pages = MemoryPages()
+    var configuration = old.configuration
+    let (genesis, journal) = try succession.perform(
+      with: old.application, members: old.genesis.members.members,
+      adjusting: { $0.epochLength = 0 }, saving: { pages.write([$0], deleting: []) })
+    configuration.adversaryRoles = []
+    configuration.twins = []
+    configuration.conditions = Conditions()
+    configuration.start = .genesis
+    configuration.origin.height = 0
+    configuration.origin.view = 0
+    configuration.watch = .clients
+    configuration.keepsLog = false
+    configuration.isChecked = false
+    configuration.parameters = genesis.parameters
+    configuration.successor = genesis
+    configuration.asleep = [0]
+    try self.init(configuration)
+    machines[0].disk = Disk(journal, pages)
+    if let unfitness = restart(machine: 0) { throw Failure.unfit(0, unfitness) }
   }
 }

@@ -25,36 +25,28 @@ extension Run {
     package var clientTimeout: Micros?
     /// The number of blocks for which a client pauses after each request. The first client never
     /// pauses.
-    package var rest: UInt64 = 0
+    package var pause: UInt64 = 0
 
     /// Requests with one operation, and a quarter of reads.
     package init() {}
   }
 
-  mutating func wakeRested() {
-    while isAsking, let first = resting.first,
-      decidedFinally.distance(after: first.since) > load.rest
-    {
-      askNext(resting.removeFirst().client)
-    }
-  }
-
   /// The blocks beyond the target that are decided at full speed while a member is behind.
   private static let fullSpeedLead: UInt64 = 256
 
+  /// A client's call has ended. It makes the next one now, or after a pause.
+  ///
   /// A member with long time-outs may need a minute to catch up. On fast links, the others would
   /// decide so many blocks meanwhile that the run took hours. Clients therefore pause for longer
   /// with each further block.
-  mutating func askOrSlowDown(_ client: Int) {
+  mutating func continueLoad(of client: Int) {
+    guard isAsking else { return }
+    guard load.pause == 0 || client == 0 else {
+      return paused.add(client, untilBlock: decidedFinally.advanced(by: load.pause).next)
+    }
     let excess = decidedFinally.distance(after: target.advanced(by: Self.fullSpeedLead))
     guard excess > 0, !isDone else { return askNext(client) }
-    slowed.append((client, cluster.now + .milliseconds(excess)))
-  }
-
-  mutating func wakeSlowed() {
-    while isAsking, let first = slowed.first, first.until <= cluster.now {
-      askNext(slowed.removeFirst().client)
-    }
+    paused.add(client, until: cluster.now + .milliseconds(excess))
   }
 
   /// Lets the clients continue at full speed for a while.
@@ -67,10 +59,9 @@ extension Run {
 
   /// Has each client that neither waits nor pauses send its next request.
   mutating func askIdleClients() {
-    if !isAsking { resting = [] }
-    slowed = []
+    paused.removeAll(keepingThoseForBlocks: isAsking)
     for client in cluster.clients.indices
-    where cluster.unfinished(of: client) == 0 && !resting.contains(where: { $0.client == client }) {
+    where cluster.clients[client].unfinished == 0 && !paused.waitsForBlock(client) {
       for _ in 0..<load.calls { askNext(client) }
     }
   }
@@ -80,23 +71,14 @@ extension Run {
     asked += 1
     guard var call = workload.nextCall(of: client, in: &self) else { return }
     if case .commands = call.kind, asked % 8 == 1 { call.needsReceipt = true }
-    if case .events = call.kind { feeds.insert(asked) }
+    cursors.record(call, tag: asked)
     // Such a read may wait for a write that only this client would make.
     let limit = call.provedAfter == nil ? nil : Micros.milliseconds(500)
     cluster.ask(
       client, .call(call, tag: asked, timeout: (load.clientTimeout ?? limit).map { Duration($0) }))
   }
 
-  mutating func moveCursor(after call: FinishedCall) {
-    do {
-      cursors[call.client] = try (call.result.get().value(or: Never.self) as EventBatch<Never>)
-        .cursor
-    } catch {
-      if case Aborted.eventsLost(let oldest) = error { cursors[call.client] = oldest }
-    }
-  }
-
-  package func eventCursor(of client: Int) -> EventCursor { cursors[client] ?? .start }
+  package func eventCursor(of client: Int) -> EventCursor { cursors[client] }
 
   /// The earliest block for a proved read: the latest certified one, the next one, or zero. Zero
   /// tests that the client doesn't accept an older state than it has seen.

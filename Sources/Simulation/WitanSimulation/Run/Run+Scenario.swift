@@ -29,7 +29,7 @@ extension Run {
     load.largeValueSize = scenario.largeValues.map { Int($0) }
     load.clientTimeout = scenario.clientTimeout
     // The session of a client without pauses never expires.
-    if scenario.horizon < Scenario().horizon { load.rest = scenario.horizon }
+    if scenario.horizon < Scenario().horizon { load.pause = scenario.horizon }
     try self.init(configuration, blocks: scenario.blocks, load: load, isChecked: isChecked)
     cluster.plan(scenario.faults)
   }
@@ -74,9 +74,9 @@ extension Run {
       let calm = max(cluster.now, min(scenario.lastChange, scenario.limit))
       let end = calm + Micros(cluster.parameters.turn)
       pass(until: calm, onDecision: onDecision, onObservations: onObservations)
-      while !isAtRest, !isStopped, cluster.now < end {
+      while !isIdle, !isStopped, cluster.now < end {
         pass(
-          until: cluster.now + cluster.messageDelay, onDecision: onDecision,
+          until: cluster.now + Repair.messageDelay(in: cluster), onDecision: onDecision,
           onObservations: onObservations)
       }
     }

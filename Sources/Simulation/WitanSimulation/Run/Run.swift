@@ -7,7 +7,7 @@ import WitanEvents
 ///
 /// ```swift
 /// var run = try Run(.init(replicas: 4, seed: 1), blocks: 20)
-/// run.cluster.cast(AdversaryRole("silent", machines: [3]))
+/// run.cluster.cast([AdversaryRole("silent", machines: [3])])
 /// run.run(until: .seconds(60)) { block in print(block.sequence, block.finality) }
 /// print(run.isSafe, run.isDone, run.violations, run.diagnosis)
 /// ```
@@ -79,16 +79,11 @@ package struct Run: Sendable {
   private let isOfStore: Bool
   /// The latest stable checkpoint of a correct machine.
   package private(set) var certified: SequenceNumber = 0
-  /// The place up to which each client has received events, and the open calls for further ones.
-  var cursors: [Int: EventCursor] = [:]
-  var feeds: Set<UInt64> = []
+  var cursors = EventCursors()
   /// The workload's own state.
   package var workloadState: (any Sendable)?
   var isAsking = true
-  /// The pausing clients, and the last block when their pause began.
-  var resting: [(client: Int, since: SequenceNumber)] = []
-  /// The clients that are slowed down while a member catches up, and the ends of their pauses.
-  var slowed: [(client: Int, until: Micros)] = []
+  var paused = PausedClients()
   /// The recorded batches; nil if the caller takes them from the observations.
   var recorded: [Event]?
   /// The kind of violation that ends the run; nil if none does.
@@ -98,7 +93,7 @@ package struct Run: Sendable {
   /// Whether that violation was found.
   private(set) var hasFound = false
   var eventLimit = UInt64.max
-  var isStopped: Bool { hasFound || cluster.fabric.events >= eventLimit }
+  var isStopped: Bool { hasFound || cluster.events >= eventLimit }
 
   /// Creates a run until `blocks` blocks are decided. Without checks it only counts.
   package init(
@@ -135,7 +130,7 @@ package struct Run: Sendable {
   }
 
   /// Whether no client waits, and no running correct member is behind.
-  var isAtRest: Bool {
+  var isIdle: Bool {
     executedByAwaited >= decidedFinally && cluster.clients.allSatisfy { $0.engine.unfinished == 0 }
   }
 
@@ -203,7 +198,9 @@ package struct Run: Sendable {
     onObservations: ([Observation]) -> Void = { _ in }
   ) -> Bool {
     guard cluster.step() else { return false }
-    if !slowed.isEmpty { wakeSlowed() }
+    while paused.waitsForTime, isAsking, let client = paused.next(at: cluster.now) {
+      askNext(client)
+    }
     if cluster.fabric.log.hasNews {
       processObservations(onDecision: onDecision, onObservations: onObservations)
     }
@@ -216,7 +213,7 @@ package struct Run: Sendable {
     onObservations: ([Observation]) -> Void = { _ in }
   ) {
     while cluster.hasObservations {
-      cluster.takeObservations(into: &observations)
+      cluster.fabric.log.take(into: &observations)
       onObservations(observations)
       recordCorruptions()
       if isChecked { oracle.recordCorruptions(in: &cluster) }
@@ -234,17 +231,17 @@ package struct Run: Sendable {
       }
       if isChecked { oracle.inspectPeriodically(at: &cluster) }
       if let sought { hasFound = oracle.hasFound(sought) }
-      if cluster.fabric.events >= nextLook {
+      if cluster.events >= nextLook {
         hasFound = !oracle.isSafe
-        nextLook = cluster.fabric.events + 128
+        nextLook = cluster.events + 128
       }
       swap(&batch, &observations)
     }
   }
 
   private mutating func recordCorruptions() {
-    guard cluster.attackers.changes != corruptions else { return }
-    corruptions = cluster.attackers.changes
+    guard cluster.fabric.byzantine.changes != corruptions else { return }
+    corruptions = cluster.fabric.byzantine.changes
     if !isChecked { oracle.distrust(cluster.faulty) }
     for machine in cluster.faulty where indexes[machine] == nil {
       indexes[machine] = culprits.count
@@ -259,10 +256,8 @@ package struct Run: Sendable {
       waits.recordRequest(of: observation.node, at: observation.time)
     case .finished(let finished):
       waits.recordEnd(of: observation.node, at: observation.time)
-      if feeds.remove(finished.tag) != nil { moveCursor(after: finished) }
-      guard isAsking else { return }
-      if load.rest == 0 || finished.client == 0 { return askOrSlowDown(finished.client) }
-      resting.append((finished.client, decidedFinally))
+      cursors.record(finished)
+      continueLoad(of: finished.client)
     case .sent(let message, _):
       if oracle.context.faulty.contains(observation.node), let index = indexes[observation.node],
         let kind = message.kind
@@ -342,7 +337,7 @@ package struct Run: Sendable {
 
     if sequence >= target, targetDecidedAt == nil { targetDecidedAt = observation.time }
     pending[sequence] = nil
-    wakeRested()
+    while isAsking, let client = paused.next(afterBlock: sequence) { askNext(client) }
     let header = execution.header
     let finality = observation.time - (proposedAt[header.digest] ?? observation.time)
     proposedAt[header.digest] = nil

@@ -60,7 +60,7 @@ public struct Trial: Sendable {
     _ = run.complete(scenario, onDecision: { blocks.append($0) })
     self.blocks = blocks
     decided = run.decided
-    if run.cluster.faulty.contains(where: { !run.cluster.misbehaviour(of: $0).isEmpty }) {
+    if run.cluster.faulty.contains(where: { !run.cluster.machines[$0].misbehaviour.isEmpty }) {
       run.milestones?.record(.byzantineAct)
     }
     run.conclude(sustain: scenario.sustain)

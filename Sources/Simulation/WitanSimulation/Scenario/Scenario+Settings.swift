@@ -118,8 +118,8 @@ extension Scenario {
       "digest-threshold", \.digestThreshold, .integer(0...UInt32.max),
       "bytes of requests from which a leader proposes their digests"),
     Setting(
-      "run-threshold", \.runThreshold, .integer(0...UInt32.max),
-      "written rows above which a checkpoint may store them as a run"),
+      "delta-threshold", \.deltaThreshold, .integer(0...UInt32.max),
+      "written rows above which a checkpoint may store them as a delta"),
     Setting("batch-delay", \.batchDelay, .duration(), "time that a busy leader gathers requests"),
     Setting(
       "certification-delay", \.certificationDelay, .duration(),

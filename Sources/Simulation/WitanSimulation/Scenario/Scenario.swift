@@ -97,7 +97,7 @@ public struct Scenario: Hashable, Sendable {
   public var solverTime: Distribution?
   /// The network's parameters with these names.
   public var digestThreshold = Parameters().digestThreshold
-  public var runThreshold = Parameters().runThreshold
+  public var deltaThreshold = Parameters().deltaThreshold
   /// The share of claims that each machine's solver leaves open.
   public var undecided = 0.0
   /// The members whose solvers prove false claims.
@@ -214,7 +214,7 @@ public struct Scenario: Hashable, Sendable {
     configuration.parameters.batchDelay = Duration(batchDelay)
     configuration.parameters.certificationDelay = Duration(certificationDelay)
     configuration.parameters.digestThreshold = digestThreshold
-    configuration.parameters.runThreshold = runThreshold
+    configuration.parameters.deltaThreshold = deltaThreshold
     configuration.entries = entries
     configuration.parameters.sessionHorizon = horizon
     configuration.parameters.sessionLimit = sessions

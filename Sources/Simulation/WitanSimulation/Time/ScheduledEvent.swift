@@ -15,11 +15,15 @@ struct ScheduledEvent: Equatable, Sendable {
     /// An action of a machine's host is complete. The number identifies the task.
     case task
     /// A machine's host looks at the frames that have arrived.
-    case turn
-    /// It is the turn of a client with an activity. The number identifies the turn.
-    case clientTurn
-    /// An adversary wakes, or restarts a machine that it crashed. The number says which.
+    case frames
+    /// A client continues its activity. The number identifies the tick.
+    case clientTick
+    /// An adversary wakes.
     case adversary
+    /// An adversary restarts a machine that it crashed.
+    case restart
+    /// Machines become Byzantine. The number is the index of their role among the later ones.
+    case corruption
     /// A planned fault begins (node 1) or ends (node 0). The number is its index.
     case planned
     /// A core has verified a packet. The number is the packet's index.

@@ -42,7 +42,7 @@ _Static_assert(WITAN_READABLE == POLLIN && WITAN_WRITABLE == POLLOUT, "the bits 
 
 struct witan_poller {
   int bell[2];
-  // The place after the last reported socket, so that each gets its turn.
+  // The place after the last reported socket, so that each is served.
   long next;
   // Protects the fields below.
   pthread_mutex_t lock;

@@ -35,17 +35,19 @@ struct Comparison {
     var section = Section("Beside etcd")
     section.add(
       """
-      Four Witan nodes and four members of \(version) take turns, while the other side is suspended. Both have synced disks, TLS between
+      Four Witan nodes and four members of \(version) alternate, while the other side is suspended. Both have synced disks, TLS between
       members, and a million keys with values of 128 bytes, which are chosen at random. etcd's clients use gRPC to its leader without TLS, a
       write that reads first is a transaction, and etcd compacts nothing. Witan has its default parameters and the shipped client, which packs
       the calls of its tasks into shared requests and queries.
 
-      Witan's work of saving comes in waves. So each of its turns with shared requests or bundles has \(Double(StoreLoad.cycle).asCount) writes, which is one whole
-      cycle of merges, and ends when all of them are in a checkpoint. etcd's figure is the mean of a turn before and a turn after Witan's.
+      Witan's work of saving comes in waves. So each of its measurements with shared requests or bundles has \(Double(StoreLoad.cycle).asCount) writes, which is one whole
+      cycle of merges, and ends when all of them are in a checkpoint. etcd's figure is the mean of a measurement before and one after Witan's.
       """)
     let rows = try Self.loads.map { title, load in
       let isLatency = load.callers == 1
-      let figures = try [turnOfEtcd(load), turnOfWitan(load), turnOfEtcd(load)].map {
+      let figures = try [
+        measurementOfEtcd(load), measurementOfWitan(load), measurementOfEtcd(load),
+      ].map {
         isLatency ? $0.latency(0.5) : $0.perSecond
       }
       let sides = [figures[1], (figures[0] + figures[2]) / 2]
@@ -58,13 +60,13 @@ struct Comparison {
     return section
   }
 
-  private func turnOfWitan(_ load: StoreLoad) throws -> StoreLoad.Tally {
+  private func measurementOfWitan(_ load: StoreLoad) throws -> StoreLoad.Tally {
     witan.signalAll(SIGCONT)
     defer { witan.signalAll(SIGSTOP) }
     return try witan.run(load)
   }
 
-  private func turnOfEtcd(_ load: StoreLoad) throws -> StoreLoad.Tally {
+  private func measurementOfEtcd(_ load: StoreLoad) throws -> StoreLoad.Tally {
     etcd.signal(SIGCONT)
     defer { etcd.signal(SIGSTOP) }
     return try etcd.run(load)

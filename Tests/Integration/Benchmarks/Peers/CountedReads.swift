@@ -61,7 +61,7 @@ enum CountedReads {
     var written = (0..<StoreLoad.million).map { KeyValueStore.values[StoreLoad.key($0)].key }
     for _ in 0..<200 {
       for key in written { try map.set(key, to: StoreLoad.value(&draw)) }
-      map.freeze(as: 1, runThreshold: Int(Parameters().runThreshold))
+      map.freeze(as: 1, deltaThreshold: Int(Parameters().deltaThreshold))
       let job = StateJob(.save([map], kept: nil))
       guard case .saved(let roots) = try worker.perform(job).outcome else { break }
       map = StateMap(root: roots[0], in: worker.pages)

@@ -57,7 +57,7 @@ extension Limits {
         cluster.run(for: 100)
       }
       cluster.run(for: .milliseconds(1))
-      cluster.takeObservations(into: &observations)
+      observations = cluster.takeObservations()
       for case .report(.executed(let execution)) in observations.map(\.event) {
         executed += execution.block.requests.count
       }

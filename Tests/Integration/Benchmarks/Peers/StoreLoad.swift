@@ -25,7 +25,7 @@ struct StoreLoad: Sendable {
 
   static let million = 1_000_000
   /// The writes after which the merges of a million keys repeat. A merge into the base begins when
-  /// the runs have half of the keys, and ln 2 million random writes change that many.
+  /// the deltas have half of the keys, and ln 2 million random writes change that many.
   static let cycle = 700_000
   static let bundles = Self(callers: 128, hasOwnKeys: true, bundle: 256)
   /// The bytes of one write in a request.
@@ -47,7 +47,7 @@ struct StoreLoad: Sendable {
   var rate: Double?
   var keys = million
   var seconds = 10.0
-  /// The number of writes after which Witan's turn ends, however long they take.
+  /// The number of writes after which the load ends, however long they take.
   var writes: Int?
 
   var forOneCycle: Self {

@@ -2,6 +2,7 @@ import Foundation
 import Testing
 import WitanEventFiles
 import WitanEvents
+import WitanRollupEvents
 import WitanSimulation
 
 @testable import WitanCommand

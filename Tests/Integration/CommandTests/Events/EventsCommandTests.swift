@@ -4,6 +4,7 @@ import Testing
 import Witan
 import WitanEventFiles
 import WitanEvents
+import WitanRollupEvents
 import WitanSimulation
 
 @testable import WitanCommand
@@ -22,7 +23,7 @@ struct EventsCommandTests {
     scenario.epochs = 2
     var run = try RollupRun(scenario)
     let writers = try EventFormat.allCases.map {
-      try EventWriter(path: folder.appending(path: "run.\($0.rawValue)").path)
+      try EventWriter(path: folder.appending(path: "run.\($0.rawValue)").path, of: .rollup)
     }
     try run.complete { events in for writer in writers { writer.write(events) } }
     for writer in writers { try writer.finish() }
@@ -113,7 +114,7 @@ struct EventsCommandTests {
   @Test func `export --follow prints events until the run ends`() async throws {
     let log = try EventLog(contentsOf: path("run.sqlite"))
     let file = try path("live.sqlite")
-    let writer = try EventWriter(path: file)
+    let writer = try EventWriter(path: file, of: .rollup)
     writer.flush()
     async let session = Session(line: "events \(file) export --follow --format csv")
     for start in stride(from: 0, to: log.count, by: 2_000) {
@@ -130,7 +131,7 @@ struct EventsCommandTests {
     question: String
   ) throws {
     let file = try path("\(question).sqlite")
-    let writer = try EventWriter(path: file)
+    let writer = try EventWriter(path: file, of: .rollup)
     for sequence in 1...10 as ClosedRange<UInt64> {
       let (time, slot) = (Micros.seconds(sequence), UInt32(sequence))
       writer.write([
@@ -195,8 +196,8 @@ struct EventsCommandTests {
 
   @Test func `summary accepts events with any values`() throws {
     let file = try path("anything.sqlite")
-    let writer = try EventWriter(path: file)
-    for kind in EventKind.allCases {
+    let writer = try EventWriter(path: file, of: .rollup)
+    for kind in EventCatalogue.rollup.kinds {
       for number in [0, 1, .max - 1, .max] as [UInt32] {
         let node = NodeID(Int(number))
         writer.write(
@@ -218,7 +219,7 @@ struct EventsCommandTests {
 
   @Test func `control characters in table names are escaped`() throws {
     let file = try path("strange.sqlite")
-    try EventWriter(path: file).finish()
+    try EventWriter(path: file, of: .rollup).finish()
     let database = try SQLite(path: file, isReadOnly: false)
     try database.run("PRAGMA writable_schema = ON")
     try database.run(

@@ -20,7 +20,7 @@ struct RollupCommandTests {
     #expect(session.code == .success)
     let report = try json(session)
     let named = [
-      "slots", "proposed", "pending", "proven", "finalised", "missedSlots", "failedRuns",
+      "slots", "proposed", "pending", "proven", "finalised", "missedSlots", "gaps",
       "attestationsPerBlock", "validatorsAvailable", "rewards", "slashed", "metrics", "digest",
       "wallMillis", "eventCount",
     ]

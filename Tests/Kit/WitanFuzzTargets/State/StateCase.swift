@@ -87,7 +87,7 @@ struct StateCase: DrawnCase {
       guard (try? trial.apply(edits.flatMap(\.changes))) != nil else { continue }
       for edit in edits {
         try state.apply(edit.changes)
-        state = try state.hashed(runThreshold: 0)
+        state = try state.hashed(deltaThreshold: 0)
       }
     }
     var pages: [Page] = []

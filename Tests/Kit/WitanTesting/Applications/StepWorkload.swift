@@ -31,7 +31,7 @@ struct StepWorkload<App: ReplicatedApplication>: Workload {
 
   /// A client without steps of its own sends those of the others.
   private func operation(_ number: Int, of client: Int, in run: Run) -> [UInt8] {
-    var own = steps.filter { $0.sender == run.cluster.key(of: client) }
+    var own = steps.filter { $0.sender == run.cluster.clients[client].signer.publicKey }
     if own.isEmpty { own = steps }
     return own[number % own.count].operation
   }

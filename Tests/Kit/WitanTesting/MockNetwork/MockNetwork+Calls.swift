@@ -84,7 +84,7 @@ extension MockNetwork {
   }
 
   private func stall(after time: Duration) -> Failure {
-    let loss = cluster.conditions.quality.loss
+    let loss = cluster.fabric.conditions.quality.loss
     let reason =
       switch NoProgressReason(for: cluster) {
       case .noQuorum: "no quorum is connected"

@@ -35,9 +35,9 @@ extension MockNetwork {
   private func transmit(
     _ bytes: [UInt8], from sender: Int, to receiver: Int, onArrival: @escaping (MockNetwork) -> Void
   ) {
-    for time in cluster.arrivals(ofBytes: bytes.count, from: sender, to: receiver) {
+    for time in cluster.fabric.arrivals(ofBytes: bytes.count, from: sender, to: receiver) {
       schedule(at: time) { network in
-        let isConnected = network.cluster.carries(from: sender, to: receiver)
+        let isConnected = network.cluster.fabric.carries(from: sender, to: receiver)
         if isConnected, network[receiver].isRunning { onArrival(network) }
       }
     }

@@ -97,14 +97,16 @@ public final class MockNetwork<App: ReplicatedApplication> {
   }
 
   /// Crashes a replica, which loses all that isn't on its disk.
-  public func crash(_ replica: Int) { cluster.crash(self[replica].id) }
+  public func crash(_ replica: Int) { cluster.crash(machine: self[replica].index) }
 
   /// Starts a crashed replica again, from its disk.
   public func restart(_ replica: Int) throws {
     guard !self[replica].isRunning else {
       throw Diagnostic("replica \(replica) is running", remedy: "crash it first")
     }
-    try cluster.restart(self[replica].id)
+    if let reason = cluster.restart(machine: self[replica].index) {
+      throw Cluster.Failure.unfit(self[replica].id, reason)
+    }
   }
 
   /// Starts all replicas that aren't running.
@@ -115,17 +117,17 @@ public final class MockNetwork<App: ReplicatedApplication> {
   /// Splits the replicas into groups that can't reach each other, in addition to earlier partitions.
   /// A replica in no group is alone. Clients still reach all replicas.
   public func partition(_ groups: [Int]...) {
-    cluster.partition(groups.map { group in group.map { self[$0].id } })
+    cluster.fabric.partition(groups.map { group in NodeSet(group.map { self[$0].index }) })
   }
 
   /// Ends all partitions, and gives all links the network's latency and loss again.
-  public func heal() { cluster.heal() }
+  public func heal() { cluster.fabric.heal() }
 
   /// Changes the latency and loss of the whole network, or of one replica's links.
   public func setLinks(of replica: Int? = nil, latency: Duration, loss: Double = 0) throws {
     let quality = try LinkQuality(checking: latency, loss)
-    guard let replica else { return cluster.conditions.quality = quality }
-    cluster.setQuality(quality, of: self[replica].index)
+    guard let replica else { return cluster.fabric.conditions.quality = quality }
+    cluster.fabric.setQuality(quality, of: self[replica].index)
   }
 
   // MARK: Time

@@ -7,7 +7,7 @@ public struct MockNode<App: ReplicatedApplication> {
 
   // MARK: State
 
-  public var isRunning: Bool { network.cluster.standing(of: index) != .down }
+  public var isRunning: Bool { network.cluster.machines[index].state != .down }
 
   public var isByzantine: Bool { index >= network.count - network.byzantineCount }
 
@@ -16,7 +16,7 @@ public struct MockNode<App: ReplicatedApplication> {
   public var blocks: [Block] { network.executed[index].sorted { $0.key < $1.key }.map(\.value) }
 
   /// Its own copy of all tables, which may be behind those of other replicas.
-  public var state: Snapshot { network.cluster.applications[index].snapshot }
+  public var state: Snapshot { network.cluster.machines[index].host.application.snapshot }
 
   /// The replicas against which it has evidence.
   public var convicted: [Int] {

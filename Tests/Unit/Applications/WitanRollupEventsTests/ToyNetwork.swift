@@ -2,6 +2,7 @@ import Witan
 import WitanDraw
 import WitanEvents
 import WitanPropertyKit
+import WitanRollupEvents
 
 /// Plausible events of a few validators, without a simulation.
 struct ToyNetwork {

@@ -3,11 +3,11 @@ import WitanCrypto
 import WitanState
 
 extension StateWorker {
-  mutating func save(_ map: StateMap, keeping kept: [Digest]? = nil, runThreshold: Int? = nil)
+  mutating func save(_ map: StateMap, keeping kept: [Digest]? = nil, deltaThreshold: Int? = nil)
     throws -> Digest
   {
     var map = map
-    map.freeze(as: .max, runThreshold: runThreshold)
+    map.freeze(as: .max, deltaThreshold: deltaThreshold)
     switch try perform(StateJob(.save([map], kept: kept))).outcome {
     case .saved(let roots): return roots[0]
     case .damaged(let fault): throw fault

@@ -23,10 +23,10 @@ struct MockNetworkTests {
       network.honest.allSatisfy { $0.blocks.count == 1 }
     }
     #expect(isDone)
-    let roots = network.honest.map { network.cluster.stateRoots[$0.index] }
+    let roots = network.honest.map { network.cluster.machines.stateRoots[$0.index] }
     #expect(Set(roots).count == 1)
     network.run(for: .seconds(10))
-    #expect(network.cluster.misbehaviour(of: 7).fabricated > 0)
+    #expect(network.cluster.machines[7].misbehaviour.fabricated > 0)
   }
 
   @Test func `E-N1 a stopped node neither sends nor receives`() throws {

@@ -90,7 +90,7 @@ struct ServiceTests {
     #expect(status(listing) { ($0.host, $0.origin) = ("a.example", "https://a.example") } == 200)
   }
 
-  @Test func `each machine has its own rate, and a call uses its cost`() throws {
+  @Test func `each address has its own rate, and a call uses its cost`() throws {
     let service = service { configuration, _ in configuration.rate = 1 }
     #expect(try call(service, "add", "[1]") == "2")
     #expect(try call(service, "add", "[1]") == "-32005")

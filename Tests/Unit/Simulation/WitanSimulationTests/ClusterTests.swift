@@ -16,9 +16,9 @@ struct ClusterTests {
       configuration.adversaryRoles = [AdversaryRole("crash-repeat", machines: [3])]
       var cluster = try Cluster(configuration)
       cluster.submit(.put(key: [1], value: [2]))
-      cluster.crash(1, afterActions: actions)
+      cluster.crash(machine: 1, afterActions: actions)
       cluster.run(for: .milliseconds(300))
-      try cluster.restart(1)
+      #expect(cluster.restart(machine: 1) == nil)
       cluster.run(for: .seconds(3))
       return cluster.statistics.digest
     }

@@ -63,7 +63,7 @@ struct IncidentTests {
     cluster.run(for: .seconds(10))
     let ledger = try #require(cluster.ledgers.first)
     #expect(try ledger.epochMembers()?.seats.map(\.id) == [0, 1, 2])
-    #expect(try ledger.validator(0)?.key == cluster.machines[0].laterSigners[0].publicKey)
+    #expect(try ledger.validator(0)?.key == cluster.machines[0].signers[1].publicKey)
   }
 
   @Test func `a request beyond a lowered limit doesn't block its session`() throws {
@@ -79,7 +79,7 @@ struct IncidentTests {
       cluster.approve(.set(["request-byte-limit": 4_096]))
       cluster.run(for: .seconds(20))
     }
-    #expect(cluster.unfinished(of: 0) == 0)
+    #expect(cluster.clients[0].unfinished == 0)
   }
 
   @Test(arguments: ["retired", "locked"])

@@ -30,11 +30,11 @@ struct KeyRotationTests {
     Self.rotate(&cluster, givesKey: true)
     #expect(cluster.replicas.allSatisfy { $0.epoch == 1 })
     // With another member down, its votes are necessary.
-    cluster.crash(1)
+    cluster.crash(machine: 1)
     for restarts in [false, true] {
       if restarts {
-        cluster.crash(3)
-        try cluster.restart(3)
+        cluster.crash(machine: 3)
+        #expect(cluster.restart(machine: 3) == nil)
       }
       let before = cluster.replicas[0].executed
       cluster.submit(.put(key: [9], value: [9]))
@@ -49,14 +49,14 @@ struct KeyRotationTests {
     var cluster = try Self.cluster()
     let seats = (0..<4).map { Fault.Effect.Seat($0, hasNewKey: true) }
     cluster.plan([Fault(.reconfigure(seats), from: 0)])
-    cluster.cut(from: [0, 1, 2], to: [3])
+    cluster.fabric.cut(from: [0, 1, 2], to: [3])
     for key: UInt8 in 0..<9 {
       cluster.run(for: .seconds(5))
       cluster.submit(.put(key: [key], value: [key]))
     }
     cluster.run(for: .seconds(20))
     #expect(cluster.replicas.map(\.epoch) == [1, 1, 1, 0])
-    cluster.heal()
+    cluster.fabric.heal()
     cluster.run(until: cluster.now + .seconds(120)) { $0.replica(at: 3).epoch == 1 }
     #expect(cluster.replicas.allSatisfy { $0.epoch == 1 })
   }
@@ -65,7 +65,7 @@ struct KeyRotationTests {
     var cluster = try Self.cluster()
     Self.rotate(&cluster, givesKey: false)
     #expect(cluster.replicas.allSatisfy { $0.epoch == 1 })
-    cluster.crash(1)
+    cluster.crash(machine: 1)
     let before = cluster.replicas[0].executed
     cluster.submit(.put(key: [9], value: [9]))
     cluster.run(for: .seconds(60))

@@ -16,7 +16,7 @@ public struct LedgerAgent: Sendable {
 
   /// After many verdicts it gathers the next ones for longer, because each request may cost a
   /// block.
-  private var restsUntil: Timestamp = 0
+  private var pausesUntil: Timestamp = 0
   private let batchDelay: Duration
 
   private static let limit = 16_384
@@ -36,7 +36,7 @@ public struct LedgerAgent: Sendable {
     by client: PublicKey, to ledger: Ledger, at now: Timestamp
   ) -> [LedgerOperation] {
     answerRollCall(of: ledger, at: now)
-    guard now >= restsUntil else { return [] }
+    guard now >= pausesUntil else { return [] }
     let limit = ledger.network?.genesis.parameters.requestByteLimit ?? .max
     var trial = ledger
     var operations = [LedgerOperation]()
@@ -57,7 +57,7 @@ public struct LedgerAgent: Sendable {
       }
     }
     if room > 0, operations.count > 4 {
-      restsUntil = now + min(batchDelay, .milliseconds(200) * UInt64(operations.count))
+      pausesUntil = now + min(batchDelay, .milliseconds(200) * UInt64(operations.count))
     }
     waiting.removeAll { $0.expiry <= now }
     return operations

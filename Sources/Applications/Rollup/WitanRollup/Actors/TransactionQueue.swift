@@ -3,7 +3,7 @@ import WitanLedger
 
 /// A validator's transactions that wait for a block, and the blocks of recent ones.
 ///
-/// Senders take turns: transactions are ordered by their distance from the sender's next nonce, and
+/// Senders are served round-robin: transactions are ordered by their distance from the sender's next nonce, and
 /// then by age. The last ones are evicted, so those that can never run don't displace one that can.
 public struct TransactionQueue: Sendable {
   private struct Entry {

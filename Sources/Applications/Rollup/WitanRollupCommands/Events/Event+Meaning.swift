@@ -1,6 +1,7 @@
 import WitanEvents
 import WitanLedger
 import WitanRollup
+import WitanRollupEvents
 
 extension Event {
   /// The name of the value in `detail`, if it has one.

@@ -33,12 +33,12 @@ extension EventsQuery {
   private func showSteps(of slot: UInt32) throws {
     var steps: [Event] = []
     let results = try read(slot...slot) { event in
-      if event.slot == slot, EventKinds.key.contains(event.kind) { steps.append(event) }
+      if event.slot == slot, EventKinds.stagesOfSlot.contains(event.kind) { steps.append(event) }
     }
     guard let result = results[slot] else {
       throw Diagnostic("it has no slot \(slot)", remedy: "leave out --slot to list all", in: file)
     }
-    output.record((result.facts + [Fact("events", .array(steps.map(\.json)))]).json)
+    output.record((result.facts + [Fact("events", .array(steps.map(study.events.json)))]).json)
     let location = result.epoch.map { ", in epoch \($0)" } ?? ""
     output.line("Slot \(slot)\(location): \(result.words)", style: .strong)
     var table = TextTable([.init("", .right), .init(""), .init(""), .init("")])
@@ -46,7 +46,7 @@ extension EventsQuery {
       let since = event.time - (result.start ?? 0)
       table.append(
         .init("+\(Human.decimal(Double(since.rawValue) / 1e6, places: 3)) s", .faint),
-        .init(event.kind.name, event.style), .init(event.parties),
+        .init(event.kind.name, event.style(in: study)), .init(event.parties),
         .init(event.particulars(in: study), .faint))
     }
     output.table(table, indent: 2)

@@ -12,8 +12,8 @@ struct FernetHistory: Sendable {
   private(set) var sums = (staked: 0, available: 0, races: 0, uncles: 0, transactions: 0)
 
   var rounds: Int { successes.count }
-  /// The lengths of runs of failed rounds.
-  var failedRuns: [Double] { successes.split(whereSeparator: { $0 }).map { Double($0.count) } }
+  /// The numbers of successive failed rounds.
+  var gaps: [Double] { successes.split(whereSeparator: { $0 }).map { Double($0.count) } }
 
   mutating func add(_ round: FernetRun.Round, length: Int) {
     sessions[Double(round.available.count), default: 0] += 1
@@ -36,14 +36,14 @@ extension FernetRun {
 
   /// The key figures of the rounds that have ended.
   package var figures: RunFigures {
-    let runs = history.failedRuns.frequencies
+    let gaps = history.gaps.frequencies
     return RunFigures(
       values: figureGroups.flatMap(\.values),
       distributions: [
         .init(
           Figure("sequencersPerSession", "sequencers available in a round", "sequencers"),
           history.sessions),
-        .init(Figure("failedRuns", "failed rounds in a row", "rounds"), runs),
+        .init(Figure("gaps", "failed rounds in a row", "rounds"), gaps),
       ])
   }
 
@@ -66,7 +66,7 @@ extension FernetRun {
       Value("uncles", "rounds that an uncle took over", .share, mean(sums.uncles)),
       Value("sequencersAvailable", "sequencers staked", "sequencers", mean(sums.staked)),
       Value("sequencersPerSession", "sequencers available", "sequencers", mean(sums.available)),
-      Value("failedRunLength", "failed rounds in a row", "rounds", history.failedRuns.mean),
+      Value("gapLength", "failed rounds in a row", "rounds", history.gaps.mean),
       Value("blockDuration", "length of a round with a block", "L1 blocks", blocks.mean),
       Value(
         "blockDurationDeviation", "deviation of rounds with a block", "L1 blocks", blocks.deviation),

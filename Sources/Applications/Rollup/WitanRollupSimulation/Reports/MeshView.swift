@@ -1,4 +1,5 @@
 import WitanEvents
+import WitanRollupEvents
 
 /// The mesh of validators: links, presence and partitions.
 package struct MeshView: EventView {

@@ -1,6 +1,7 @@
 import Witan
 import WitanEvents
 import WitanReport
+import WitanRollupEvents
 
 /// The network's partitions by slot. Of a long run, only every nth slot is kept.
 package struct PartitionHistory: EventView {

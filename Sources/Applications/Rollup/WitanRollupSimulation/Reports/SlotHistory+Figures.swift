@@ -18,13 +18,15 @@ extension SlotHistory {
     slots.isEmpty ? nil : Double(count) / Double(slots.count)
   }
 
-  /// The lengths of runs of slots without a block on L1.
-  private var gaps: [Double] { slots.split(whereSeparator: \.isFilled).map { Double($0.count) } }
-  package var failedRuns: Tally { Self.tally(gaps) }
+  /// The numbers of successive slots without a block on L1.
+  private var gapLengths: [Double] {
+    slots.split(whereSeparator: \.isFilled).map { Double($0.count) }
+  }
+  package var gaps: Tally { Self.tally(gapLengths) }
 
-  /// The length of the longest run of slots without a block on L1.
+  /// The length of the longest time without a block on L1.
   package var longestGap: Micros {
-    (slots.first?.result.duration ?? 0) * UInt64(failedRuns.last?.value ?? 0)
+    (slots.first?.result.duration ?? 0) * UInt64(gaps.last?.value ?? 0)
   }
 
   /// Online members of the committee per slot.
@@ -52,7 +54,7 @@ extension SlotHistory {
         .init("sequencersAvailable", "sequencers online", "validators", meanAvailable),
         .init("sequencersPerSession", "committee members online", "validators", meanSession),
         .init("failedBlocks", "slots without a block", .share, failureRate),
-        .init("failedRunLength", "failed slots in a row", "slots", gaps.mean),
+        .init("gapLength", "failed slots in a row", "slots", gapLengths.mean),
         .init("emptySlots", "slots without a proposal", .share, emptyRate),
         .init("attestationsPerBlock", "attestations per block", "attestations", meanAttestations),
         .init("longestGapSeconds", "longest time without a block", .seconds, longestGap.inSeconds),
@@ -61,7 +63,7 @@ extension SlotHistory {
         .init(
           Figure("sequencersPerSession", "committee members online per slot", "validators"),
           online.frequencies),
-        .init(Figure("failedRuns", "slots in a row without a block", "slots"), gaps.frequencies),
+        .init(Figure("gaps", "slots in a row without a block", "slots"), gapLengths.frequencies),
       ])
   }
 }

@@ -36,7 +36,7 @@ package struct ValidatorNetworkReport: EventReport {
     }
     var blocks = slashing.alarm.map { [$0] } ?? []
     blocks += [.figures(figures), .heading("Blocks"), .chart(fates), .chart(chains)]
-    if history.failures > 0 { blocks.append(.chart(failedRuns)) }
+    if history.failures > 0 { blocks.append(.chart(gaps)) }
     blocks += [
       .heading("Attestations"), .chart(attestations), .chart(arrivals), .chart(collecting),
     ]
@@ -127,10 +127,10 @@ package struct ValidatorNetworkReport: EventReport {
       ])
   }
 
-  private var failedRuns: Histogram {
+  private var gaps: Histogram {
     Histogram(
-      title: "Runs of slots without a block", x: Axis("slots in a row"), sharesOf: "runs",
-      groups: [.init(name: "", values: history.failedRuns)])
+      title: "Gaps between blocks", x: Axis("slots in a row"), sharesOf: "gaps",
+      groups: [.init(name: "", values: history.gaps)])
   }
 
   // MARK: Attestations

@@ -14,11 +14,11 @@
 /// an epoch lists it                     is a member like any other
 /// ```
 struct Following: Sendable {
-  fileprivate static let roundsPerTurn: UInt64 = 8
+  fileprivate static let roundsPerSource: UInt64 = 8
   fileprivate static let blocksPerConfirmation: UInt64 = 16
 
   var sources: [ReplicaID] = []
-  fileprivate var turn = 0
+  fileprivate var cursor = 0
   fileprivate var subscription: Feed.Subscription?
   fileprivate var unconfirmedBytes = 0
   fileprivate var hasProgress = false
@@ -30,9 +30,9 @@ struct Following: Sendable {
 
   private var allowances: [ReplicaID: PeerAllowances] = [:]
 
-  fileprivate var source: ReplicaID { sources[turn % sources.count] }
+  fileprivate var source: ReplicaID { sources[cursor % sources.count] }
 
-  /// Answers may arrive after their source's turn. Without a limit on those, a faulty source could
+  /// Answers may arrive after their source was replaced. Without a limit on those, a faulty source could
   /// keep the inbox full.
   mutating func admits(bytes: Int, from peer: ReplicaID, isFetching: Bool, at now: Micros) -> Bool {
     guard sources.contains(peer) else { return false }
@@ -124,9 +124,9 @@ extension Replica {
     let isStalled = !exchange(&following.hasProgress, with: false)
     let previous = following.source
     if following.subscription != nil,
-      isStalled || rounds.number.isMultiple(of: Following.roundsPerTurn)
+      isStalled || rounds.number.isMultiple(of: Following.roundsPerSource)
     {
-      following.turn += 1
+      following.cursor += 1
     }
     if following.source != previous {
       ask(previous, to: .subscribe(Feed.Subscription(received: 0, limit: 0)), into: &effects)

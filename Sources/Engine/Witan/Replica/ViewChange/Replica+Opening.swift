@@ -31,7 +31,7 @@ extension Replica {
       // Request all at once: one after the other would take a round trip for each slot.
       for header in missing where viewChanges.requestedBlocks.insert(header.digest).inserted {
         let holders = changes.filter { $0.isLocked(on: header) }.map(\.signer)
-        let asked = inTurn(holders, count: pacemaker.widened(2), for: header.height.rawValue)
+        let asked = rotating(holders, count: pacemaker.widened(2), for: header.height.rawValue)
         requestBlock(header.digest, at: header.height, from: asked, into: &effects)
       }
       changes.removeAll { $0.isLocked(on: first) }

@@ -166,7 +166,7 @@ struct InactivityTests {
     let folder = try TemporaryFolder()
     let path = folder.path("run.sqlite")
     var story = DutyScenario()
-    let writer = try EventWriter(path: path)
+    let writer = try EventWriter(path: path, of: .rollup)
     story.tell([1, 2], [.init(leader: 1)])
     story.tell([1, 2], [.init(leader: 2)])
     writer.write(story.events[...])

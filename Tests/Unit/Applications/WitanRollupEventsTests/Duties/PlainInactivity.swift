@@ -1,4 +1,5 @@
 import Witan
+import WitanRollupEvents
 
 @testable import WitanEvents
 

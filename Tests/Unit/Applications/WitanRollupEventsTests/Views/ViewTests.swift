@@ -14,7 +14,7 @@ struct ViewTests {
     property(cases: 25) { draw in
       let events = try draw("events", ToyNetwork.histories(slots: 0...14))
       let folder = try TemporaryFolder()
-      let writer = try EventWriter(path: folder.path("a.sqlite"))
+      let writer = try EventWriter(path: folder.path("a.sqlite"), of: .rollup)
       writer.write(events[...])
       // Also read the file before it is finished.
       if draw.chance(0.5) { try writer.finish() } else { writer.flush() }
@@ -39,14 +39,14 @@ struct ViewTests {
     var draw = Draw(seed: 5)
     let events = (0..<21_000).map { (number: Int) -> Event in
       let kinds: [EventKind] =
-        draw.chance(0.9) ? [.attestationReceived, .messageReceived] : EventKind.allCases
+        draw.chance(0.9) ? [.attestationReceived, .messageReceived] : EventCatalogue.rollup.kinds
       let kind = draw.pick(kinds) ?? .messageReceived
       return Event(
         kind, at: Micros(UInt64(number / 3)), slot: UInt32(number / 420),
         actor: NodeID(draw.integer(in: 0...200)), subject: NodeID(draw.integer(in: 0...200)))
     }
     let folder = try TemporaryFolder()
-    let writer = try EventWriter(path: folder.path("a.sqlite"))
+    let writer = try EventWriter(path: folder.path("a.sqlite"), of: .rollup)
     writer.write(events[...])
     let filters: [[EventFilter]] = [
       [EventFilter(node: NodeID(7))],

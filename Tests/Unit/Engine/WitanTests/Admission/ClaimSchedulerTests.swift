@@ -32,15 +32,15 @@ struct ClaimSchedulerTests {
     -> String
   {
     var order = ""
-    while let run = scheduler.nextRun() {
-      #expect(scheduler.nextRun() == nil, "one run at a time")
+    while let run = scheduler.nextJob() {
+      #expect(scheduler.nextJob() == nil, "one run at a time")
       order += run.claim.title
       scheduler.finish(run, with: Ruling(outcome), wasQuick: wasQuick)
     }
     return order
   }
 
-  @Test mutating func `blocks come first, and clients take turns with one claim each`() {
+  @Test mutating func `blocks come first, and clients get one claim each`() {
     scheduler.judgeWhenIdle(Named(title: "z"))
     ask(offer(1), "abc")
     ask(offer(1, by: 1), "k")
@@ -51,16 +51,16 @@ struct ClaimSchedulerTests {
     #expect(scheduler.nextQuestion()?.subject == block.subject)
   }
 
-  @Test mutating func `machines share the solver's time, whatever keys they use`() throws {
+  @Test mutating func `addresses share the solver's time, whatever keys they use`() throws {
     for key in UInt64(0)..<20 {
       _ = scheduler.rulings(
-        on: [Named(title: "slow \(key)")], for: offer(1, by: key), of: .machine(1))
+        on: [Named(title: "slow \(key)")], for: offer(1, by: key), of: .address(1))
       _ = scheduler.rulings(
-        on: [Named(title: "\(key)")], for: offer(key + 1, by: 99), of: .machine(2))
+        on: [Named(title: "\(key)")], for: offer(key + 1, by: 99), of: .address(2))
     }
     var slow = 0
     for _ in 0..<21 {
-      let next = scheduler.nextRun()
+      let next = scheduler.nextJob()
       let run = try #require(next)
       let isSlow = run.claim.title.hasPrefix("slow")
       if isSlow { slow += 1 }
@@ -93,10 +93,10 @@ struct ClaimSchedulerTests {
     #expect(judgeAll() == "a")
   }
 
-  @Test mutating func `withdrawn questions cause no further runs, and aren't asked again`() throws {
+  @Test mutating func `withdrawn questions cause no further jobs, and aren't asked again`() throws {
     ask(block, "xy")
     ask(offer(1), "a")
-    let run = scheduler.nextRun()
+    let run = scheduler.nextJob()
     scheduler.withdraw([block, offer(1)].compactMap(\.subject))
     scheduler.finish(try #require(run), with: Ruling(.proved), wasQuick: true)
     #expect(judgeAll() == "" && scheduler.nextQuestion() == nil && scheduler.running == 0)

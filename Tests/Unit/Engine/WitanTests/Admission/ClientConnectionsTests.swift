@@ -28,7 +28,7 @@ struct ClientConnectionsTests {
     #expect(clients.takeReceivers(for: requests[0]) == [1])
   }
 
-  @Test func `a machine's connections share a bounded number of requests`() {
+  @Test func `an address's connections share a bounded number of requests`() {
     var clients = ClientConnections()
     for connection in UInt64(1)...200 {
       clients.open(connection, on: 1)

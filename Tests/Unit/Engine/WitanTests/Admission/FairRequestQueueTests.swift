@@ -12,12 +12,12 @@ struct FairRequestQueueTests {
       chain: .zero)
   }
 
-  @Test func `new keys get a machine no further turns`() {
+  @Test func `new keys get an address no larger share`() {
     var queue = FairRequestQueue()
-    for client in UInt64(0)..<1_000 { queue.append(request(client, 1), from: .machine(1)) }
+    for client in UInt64(0)..<1_000 { queue.append(request(client, 1), from: .address(1)) }
     _ = queue.next(count: 100, bytes: .max)
     let honest = (1...10).map { request(5_000, $0) }
-    for request in honest { queue.append(request, from: .machine(2)) }
+    for request in honest { queue.append(request, from: .address(2)) }
     let next = queue.next(count: 20, bytes: .max)
     #expect(next.filter(honest.map(\.digest).contains) == honest.map(\.digest))
   }
@@ -30,10 +30,10 @@ struct FairRequestQueueTests {
         number: $0, expiry: 100, operations: [Array(repeating: 1, count: 60_000)],
         signer: authority.signer(2), chain: .zero)
     }
-    for request in cheap { queue.append(request, from: .machine(1)) }
-    for request in large { queue.append(request, from: .machine(2)) }
-    queue.append(request(3, 1), from: .machine(3))
-    queue.charge(1 << 20, to: .machine(3))
+    for request in cheap { queue.append(request, from: .address(1)) }
+    for request in large { queue.append(request, from: .address(2)) }
+    queue.append(request(3, 1), from: .address(3))
+    queue.charge(1 << 20, to: .address(3))
     let expected = [cheap[0], large[0]] + cheap[1...] + [large[1], request(3, 1)]
     #expect(queue.next(count: 99, bytes: .max) == expected.map(\.digest))
   }
@@ -42,12 +42,12 @@ struct FairRequestQueueTests {
   func forgotten() {
     var queue = FairRequestQueue()
     let requests = (UInt64(1)...40).map { request($0 % 4, $0) }
-    for request in requests { queue.append(request, from: .machine(1)) }
+    for request in requests { queue.append(request, from: .address(1)) }
     queue.remove(requests.filter { $0.number % 3 == 0 }.map(\.digest))
     let taken = queue.next(count: 99, bytes: 100_000)
     #expect(Set(taken) == Set(requests.filter { $0.number % 3 != 0 }.map(\.digest)))
-    queue.append(requests[0], from: .machine(1))
-    queue.append(requests[0], from: .machine(1))
+    queue.append(requests[0], from: .address(1))
+    queue.append(requests[0], from: .address(1))
     #expect(queue.next(count: 9, bytes: 999) == [requests[0].digest])
   }
 
@@ -58,7 +58,7 @@ struct FairRequestQueueTests {
     let large = Request(
       number: 1, expiry: 100, operations: [Array(repeating: 1, count: 100)],
       signer: authority.signer(1), chain: .zero)
-    for request in [large, request(2, 1)] { queue.append(request, from: .machine(1)) }
+    for request in [large, request(2, 1)] { queue.append(request, from: .address(1)) }
     #expect(queue.next(count: 9, bytes: 419).isEmpty)
     #expect(queue.next(count: 1, bytes: 420) == [large.digest])
   }

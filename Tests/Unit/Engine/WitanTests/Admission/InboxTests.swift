@@ -36,16 +36,16 @@ struct InboxTests {
     return begun
   }
 
-  @Test(arguments: [Sender.machine(1), .replica(3), .replica(77)], [1_000, 500_000])
+  @Test(arguments: [Sender.address(1), .replica(3), .replica(77)], [1_000, 500_000])
   mutating func `a flooder displaces only its own frames, and others overtake it`(
     flooder: Sender, bytes: Int
   ) {
     let frame = [UInt8](repeating: 1, count: bytes)
     var dropped = add(frame, of: flooder, times: (20 << 20) / bytes)
     _ = begin()
-    for honest in [Sender.machine(2), .replica(1)] { dropped += add(frame, of: honest) }
+    for honest in [Sender.address(2), .replica(1)] { dropped += add(frame, of: honest) }
     #expect(Set(dropped) == [flooder] && inbox.bytes <= limits.replicaBytes + limits.clientBytes)
-    #expect(Set(begin().map(\.label.sender)).isSuperset(of: [.machine(2), .replica(1)]))
+    #expect(Set(begin().map(\.label.sender)).isSuperset(of: [.address(2), .replica(1)]))
   }
 
   @Test mutating func `votes don't wait behind clients' work, nor queries behind requests`() {
@@ -54,12 +54,12 @@ struct InboxTests {
     add(
       Message.proved(cluster.vote(.proved, for: .zero, at: 0, by: 1)).encoded, of: .replica(1),
       times: 500)
-    add(Call.request(request).encoded, of: .machine(1), times: 500)
+    add(Call.request(request).encoded, of: .address(1), times: 500)
     _ = begin()
     let vote = cluster.prepare(block, by: 1).encoded
     let query = Call.query(cluster.query([1])).encoded
     add(vote, of: .replica(1))
-    add(query, of: .machine(1))
+    add(query, of: .address(1))
     #expect(begin().map(\.frame) == [vote, query])
   }
 

@@ -21,7 +21,7 @@ struct MempoolTests {
   ) -> [UInt64] {
     let request = request(number, of: number, bytes: bytes)
     defer { mempool.admit(request.digest, at: now) }
-    return mempool.add(request, from: .machine(machine), at: now).map(\.number)
+    return mempool.add(request, from: .address(machine), at: now).map(\.number)
   }
 
   @Test(arguments: [8, 200_000])
@@ -34,13 +34,13 @@ struct MempoolTests {
     let directive = Request(
       number: 1, expiry: 1, operations: [Directive.approve(.restrict(true)).operation],
       signer: Self.authority.signer(0), chain: .zero)
-    #expect(!mempool.add(directive, from: .machine(1), at: 0).contains(directive))
+    #expect(!mempool.add(directive, from: .address(1), at: 0).contains(directive))
   }
 
   @Test func `a sender's backlog refuses its new requests, and later its old ones`() {
     var mempool = Mempool()
     func shed(at now: Micros) -> [UInt64] {
-      mempool.shed(afterServing: [.machine(1)], at: now).map(\.number)
+      mempool.shed(afterServing: [.address(1)], at: now).map(\.number)
     }
     for number in UInt64(1)...2 { add(number, from: number, to: &mempool) }
     #expect(shed(at: .seconds(1)) == [])

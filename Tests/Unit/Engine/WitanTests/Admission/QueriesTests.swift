@@ -26,9 +26,9 @@ struct QueriesTests {
     return nil
   }
 
-  @Test mutating func `a query doesn't wait behind those of another machine`() throws {
+  @Test mutating func `a query doesn't wait behind those of another address`() throws {
     for connection in UInt64(1)...500 {
-      cluster.handle(.clientJoined(connection, machine: 7), at: 0)
+      cluster.handle(.clientJoined(connection, address: 7), at: 0)
       try ask(from: connection)
     }
     let inProgress = cluster.withheld.count

@@ -277,6 +277,20 @@ struct BudgetTests {
     #expect(results.map { $0 == .aborted(.overQuota) } == [false, false, true])
   }
 
+  @Test func `neither the quota nor the time of a checkpoint tells an indexed field's value`()
+    throws
+  {
+    var runner = try Runner()
+    try runner.run([.write(1, size: 7), .write(2, size: 7), .write(3, size: 7)])
+    runner.deployment.limitStorage(to: 1_024)
+    var sizes: Set<Int> = []
+    for guess in [6, 7, 8] {
+      #expect(try runner.run([.write(1, size: guess), .refuse])[0] != .aborted(.overQuota))
+      sizes.insert(runner.deployment.output.changedBytes)
+    }
+    #expect(sizes.count == 1)
+  }
+
   @Test func `a few bytes can't copy a large row into a session`() throws {
     var runner = try Runner()
     try runner.run([.write(1, size: 100), .write(2, size: 60_000)])
@@ -286,14 +300,14 @@ struct BudgetTests {
     #expect(results[1] == [.aborted(.tooLarge)])
   }
 
-  @Test func `senders take turns at the head of blocks, whatever order the queue has`() throws {
+  @Test func `senders alternate at the head of blocks, whatever order the queue has`() throws {
     var mempool = Mempool()
     var digests: [Digest] = []
     for (number, machine) in zip(UInt64(1)..., [UInt64(1), 1, 1, 1, 2, 2, 2, 3]) {
       let request = Request(
         client: SimulatedAuthority(seed: number).signer(0).publicKey, number: number, expiry: 9,
         operations: [[1]], signature: Signature())
-      _ = mempool.add(request, from: .machine(machine), at: 0)
+      _ = mempool.add(request, from: .address(machine), at: 0)
       mempool.admit(request.digest, at: 0)
       digests.append(request.digest)
     }

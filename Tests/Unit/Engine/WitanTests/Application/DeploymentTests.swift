@@ -116,6 +116,17 @@ struct DeploymentTests {
     }
   }
 
+  @Test func `a transaction's cursor follows the events that it hasn't stored yet`() throws {
+    var state = StateMap()
+    var seen = EventCursor.start
+    try Notes().transact(on: &state, in: 5) { tx in
+      try tx.emit(1)
+      try? tx.attempt { _ = try Notes().apply(Notes.Command(id: 2, fails: true), in: &$0) }
+      seen = try tx.state.eventCursor
+    }
+    #expect(try seen == Snapshot(state).eventCursor && seen != .start)
+  }
+
   @Test func `a transaction that fails leaves nothing`() throws {
     var notes = try Deployment(Notes())
     let root = notes.root

@@ -29,6 +29,31 @@ struct ConnectedClientTests {
     #expect(counts(client) == [2])
   }
 
+  @Test("Calls that were packed under an earlier limit don't fail together")
+  func loweredLimit() throws {
+    var client = try ConnectedClient {
+      $0 = Parameters()
+      $0.checkpointInterval = 2
+      $0.window = 4
+    }
+    for node in client.cluster.nodes.prefix(3) {
+      let change = NetworkChange.set(["request-byte-limit": 8_192])
+      try client.cluster.submit(
+        Request(
+          number: 1, expiry: 10_000, operations: [change.operation], signer: node.signer,
+          chain: client.cluster.chain))
+    }
+    client.cluster.elapse(.seconds(60))
+    try #require(client.cluster[0].parameters.requestByteLimit == 8_192)
+    let calls = try (UInt8(1)...40).map { key in
+      let command = KeyValueStore.Command.put(key: [key], value: Array(repeating: 0, count: 1_000))
+      return ClientEngine.Event.call(try .submit([command]), tag: UInt64(key))
+    }
+    client.engine.handle(calls, at: client.cluster.moment)
+    try client.handle(.alarm)
+    for tag in UInt64(1)...40 { try client.outcome(of: tag) }
+  }
+
   /// The client knows epoch 0, and its last result is so recent that it doesn't probe. The next leader is down.
   @Test(
     "No change of members strands a client",

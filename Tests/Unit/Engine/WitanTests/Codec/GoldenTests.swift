@@ -5,13 +5,14 @@ import WitanTestSupport
 
 @testable import Witan
 
-/// The byte format. To change it, run the tests with `WITAN_RECORD=1`, review the changes in
-/// `Golden/`, and raise the format's version.
+/// The byte format. CONTRIBUTING.md says how to change it.
 struct GoldenTests {
   @Test(
     "Every kind of value has its recorded bytes, which decode to it", arguments: GoldenVector.all)
   func bytes(of vector: GoldenVector) throws {
-    if GoldenVector.isRecording {
+    if GoldenVector.isRecording,
+      (try? String(contentsOf: vector.file, encoding: .utf8)) != vector.text
+    {
       try vector.text.write(to: vector.file, atomically: true, encoding: .utf8)
       Issue.record("recorded \(vector.name); run again without WITAN_RECORD")
       return

@@ -30,6 +30,27 @@ struct RoundTripTests {
     expectRoundTrips("message") { $0.message(kind) }
   }
 
+  /// A field that always has its default value would survive even if it weren't encoded.
+  @Test("Each field of a message's body is drawn with several values", arguments: kindsOfMessage)
+  func variety(_ kind: StatementKind?) {
+    var values: [String: Set<String>] = [:]
+    for seed in UInt64(0)..<40 {
+      var draw = Draw(seed: seed)
+      guard let message = draw.message(kind),
+        let body = Mirror(reflecting: message).children.first
+          .flatMap({ Mirror(reflecting: $0.value).descendant("body") })
+      else { continue }
+      for case (let label?, let value) in Mirror(reflecting: body).children {
+        var text = ""
+        dump(value, to: &text)
+        values[label, default: []].insert(text)
+      }
+    }
+    let constant = values.filter { $0.value.count == 1 }.keys.sorted()
+    #expect(constant == [], "vary these in Draw+Values.swift")
+    #expect(kind != .status || values["held"] != nil)
+  }
+
   @Test("Blocks, statements, certificates and evidence")
   func values() {
     expectRoundTrips("request") { $0.request() }

@@ -17,7 +17,7 @@ struct BlameFaults {
     var cluster = try ManualCluster()
     // Only the leader receives these requests. Then r3's mempool is full.
     try cluster.execute(1...5, at: [0])
-    cluster.fill(3, with: fullMempool(in: cluster), from: .machine(1))
+    cluster.fill(3, with: fullMempool(in: cluster), from: .address(1))
     let refused = try cluster.submit(cluster.request(90_001, by: 1), to: [3], over: 1)
     #expect(cluster.results(for: refused, from: 3) == [.refused(.busy)])
     try cluster.execute(1, by: 1, at: [0])
@@ -45,7 +45,7 @@ struct BlameFaults {
   @Test("F44: a client that fills the leader's mempool doesn't cause a view change")
   func f44AShareFullAtTheLeader() throws {
     var cluster = try ManualCluster()
-    cluster.fill(0, with: fullMempool(in: cluster), from: .machine(1))
+    cluster.fill(0, with: fullMempool(in: cluster), from: .address(1))
     let last = [UInt64(90_001), 90_002].map { cluster.request($0, by: 1) }
     try cluster.submit(last[0], to: [0], over: 1)
     #expect(cluster.results(for: last[0], from: 0) == [.refused(.busy)])
@@ -65,7 +65,7 @@ struct BlameFaults {
     for receivers in [[0], [1, 2, 3]] {
       for index in receivers {
         for claim in claims {
-          _ = full.nodes[index].host.engine.mempool.add(claim, from: .machine(9), at: full.now)
+          _ = full.nodes[index].host.engine.mempool.add(claim, from: .address(9), at: full.now)
         }
         full.perform(at: index)
       }

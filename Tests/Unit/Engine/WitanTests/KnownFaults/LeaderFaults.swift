@@ -13,7 +13,7 @@ struct LeaderFaults {
     let others = (UInt64(100)..<UInt64(99 + AdmissionLimits.requests)).map {
       cluster.request(1, by: $0)
     }
-    cluster.fill(3, with: others, from: .machine(9))
+    cluster.fill(3, with: others, from: .address(9))
     let request = try cluster.submit(cluster.request(1, by: 1), to: [3])
     #expect(cluster.send(.request(cluster.request(1, by: 2)), to: 3) == .refused(.busy))
     #expect(cluster.nodes[3].host.engine.mempool[request.digest] != nil)

@@ -84,7 +84,7 @@ struct LoadFaults {
     var queue = FairRequestQueue()
     for number in UInt64(1)...2_000 {
       let request = cluster.request(number, by: number % 50)
-      queue.append(request, from: .machine(number))
+      queue.append(request, from: .address(number))
       queue.remove([request.digest])
     }
     var text = ""

@@ -47,6 +47,24 @@ struct SessionTableTests {
     #expect(table.count == 0 && table.judge(request, at: 9) == .refused(.forgotten))
   }
 
+  @Test("Strangers can neither void an approval nor revive it", arguments: [false, true])
+  func offlineApproval(isVoided: Bool) {
+    var table = table(sessions: 2)
+    func own(_ number: UInt64, _ operation: [UInt8]) -> Request {
+      Request(
+        client: table.governance.officers[0], number: number, expiry: 100, operations: [operation],
+        signature: Signature())
+    }
+    let approval = own(1, NetworkChange.restrict(true).operation)
+    if isVoided { execute(own(2, [1]), at: 1, in: &table) }
+    for stranger in UInt64(10)..<30 {
+      let request = network.request(client: stranger, expiry: SequenceNumber(100 + stranger))
+      execute(request, at: SequenceNumber(stranger), in: &table)
+    }
+    #expect(table.floor > approval.expiry)
+    #expect(table.judge(approval, at: 30) == (isVoided ? .refused(.stale) : .run))
+  }
+
   // MARK: Repetition
 
   @Test("A request runs once, and its repetition returns the same reply")

@@ -149,6 +149,15 @@ extension Draw {
     return Decision(certificate: commitCertificate(block.header), block: block)
   }
 
+  mutating func status() -> StatusBody {
+    StatusBody(
+      isChangingView: chance(0.5), stable: counter(), held: number(),
+      firstSeat: integer(in: 0...9), helpers: integer(in: 0...9),
+      probe: Probe(nonce: number(), sentAt: micros(), isAnswer: chance(0.5)),
+      standing: pick([.voting, .lackingState, .rejoining]) ?? .voting, time: Timestamp(micros()),
+      unheard: several(0...3) { $0.replica() })
+  }
+
   mutating func message(_ kind: StatementKind?) -> Message? {
     switch kind {
     case nil: .request(request())
@@ -162,10 +171,7 @@ extension Draw {
     case .viewChange: .viewChange(viewChange())
     case .newView: .newView(newView())
     case .status:
-      .status(
-        sealed(
-          .status,
-          StatusBody(isChangingView: chance(0.5), stable: counter(), held: number())))
+      .status(sealed(.status, status()))
     case .feed: .feed(sealed(.feed, Feed(feedContent(), by: fixed())))
     case .proved: .proved(statement(.proved))
     case .fetchBlock: .fetchBlock(statement(.fetchBlock))

@@ -20,7 +20,7 @@ struct EventDatabaseTests {
   init() throws { folder = try TemporaryFolder() }
 
   private func record(_ name: String = "a.sqlite") throws -> String {
-    let writer = try EventWriter(path: folder.path(name))
+    let writer = try EventWriter(path: folder.path(name), of: .rollup)
     writer.write(events[...])
     try writer.finish()
     return folder.path(name)
@@ -55,12 +55,12 @@ struct EventDatabaseTests {
     let events = (0..<count).map { number in
       let bits = UInt64.max >> (number % 64)
       return Event(
-        draw.pick(EventKind.allCases) ?? .slotEnd, at: Micros(UInt64(number) << 40),
+        draw.pick(EventCatalogue.rollup.kinds) ?? .slotEnd, at: Micros(UInt64(number) << 40),
         slot: UInt32(truncatingIfNeeded: bits), actor: NodeID(number), value: bits,
         detail: UInt8(truncatingIfNeeded: number), extra: UInt64(truncatingIfNeeded: bits))
     }
     let path = folder.path("pages.sqlite")
-    let writer = try EventWriter(path: path)
+    let writer = try EventWriter(path: path, of: .rollup)
     let follower = try EventReader(path: path)
     var followed: [Event] = []
     for start in stride(from: 0, to: count, by: batch) {
@@ -124,20 +124,20 @@ struct EventDatabaseTests {
   @Test(arguments: ["sqlite", "jsonl", "csv"])
   func `a second writer is refused`(ending: String) throws {
     let path = folder.path("shared.\(ending)")
-    let first = try EventWriter(path: path)
+    let first = try EventWriter(path: path, of: .rollup)
     first.write(events[...])
     first.flush()
-    let error = #expect(throws: Diagnostic.self) { try EventWriter(path: path) }
+    let error = #expect(throws: Diagnostic.self) { try EventWriter(path: path, of: .rollup) }
     #expect(error?.problem == "another process is writing it")
     try first.finish()
     if ending == "sqlite" { #expect(try Array(EventLog(contentsOf: path)) == events) }
-    try EventWriter(path: path).finish()
+    try EventWriter(path: path, of: .rollup).finish()
   }
 
   @Test func `an interrupted run leaves its written events`() throws {
     let path = folder.path("killed.sqlite")
     do {
-      let writer = try EventWriter(path: path)
+      let writer = try EventWriter(path: path, of: .rollup)
       writer.write(events[...])
       writer.flush()
       writer.write(events[99...])
@@ -201,7 +201,7 @@ struct EventDatabaseTests {
 
   @Test func `gaps in row numbers don't slow down a reader`() throws {
     let path = folder.path("far.sqlite")
-    let writer = try EventWriter(path: path)
+    let writer = try EventWriter(path: path, of: .rollup)
     writer.write(
       [
         Event(.epochStart, at: 1, slot: 0), Event(.slotStart, at: 2, slot: 0),
@@ -241,7 +241,7 @@ struct EventDatabaseTests {
       let database = try SQLite(path: path, isReadOnly: false)
       try database.run("CREATE TABLE precious (number INTEGER)")
     }
-    let error = #expect(throws: Diagnostic.self) { try EventWriter(path: path) }
+    let error = #expect(throws: Diagnostic.self) { try EventWriter(path: path, of: .rollup) }
     #expect(error?.problem == "it isn't a file of events")
     #expect(FileManager.default.fileExists(atPath: path))
     // A file of events can be replaced.

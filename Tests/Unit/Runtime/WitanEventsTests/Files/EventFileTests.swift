@@ -2,6 +2,7 @@ import Foundation
 import Testing
 import Witan
 import WitanPropertyKit
+import WitanRollupEvents
 import WitanTestSupport
 
 @testable import WitanEventFiles
@@ -14,7 +15,7 @@ struct EventFileTests {
   init() throws { folder = try TemporaryFolder() }
 
   private func write(_ events: [Event], to name: String) throws -> String {
-    let writer = try EventWriter(path: folder.path(name))
+    let writer = try EventWriter(path: folder.path(name), of: .rollup)
     writer.write(events[...])
     try writer.finish()
     return folder.path(name)
@@ -25,7 +26,7 @@ struct EventFileTests {
       let events = try draw("events", .histories())
       let folder = try TemporaryFolder()
       let path = folder.path("events.sqlite")
-      let writer = try EventWriter(path: path)
+      let writer = try EventWriter(path: path, of: .rollup)
       // Write in several batches, as a run does.
       let half = events.count / 2
       writer.write(events[..<half])
@@ -92,7 +93,7 @@ struct EventFileTests {
 
   @Test func `a file that is still written to is followed`() throws {
     let path = folder.path("live.sqlite")
-    let writer = try EventWriter(path: path)
+    let writer = try EventWriter(path: path, of: .rollup)
     writer.flush()
     let reader = try EventReader(path: path)
     #expect(try reader.next() == [])
@@ -109,7 +110,7 @@ struct EventFileTests {
 
   @Test func `a recording is complete only after its last events were read`() throws {
     let path = folder.path("short.sqlite")
-    let writer = try EventWriter(path: path)
+    let writer = try EventWriter(path: path, of: .rollup)
     let reader = try EventReader(path: path)
     #expect(try reader.next() == [])
     // The events are written between two reads.
@@ -126,23 +127,30 @@ struct EventFileTests {
   func `only files of events are overwritten`(format: EventFormat) throws {
     let campaign = "{\"campaign\":1,\"profile\":\"default\",\"shard\":1,\"shards\":1}\n"
     let night = try folder.write(campaign, to: "night.\(format.rawValue)")
-    let error = #expect(throws: Diagnostic.self) { try EventWriter(path: night) }
+    let error = #expect(throws: Diagnostic.self) { try EventWriter(path: night, of: .rollup) }
     #expect(error?.problem == "it isn't a file of events")
     #expect(try String(contentsOfFile: night, encoding: .utf8) == campaign)
     for _ in 0..<2 { _ = try write([Event(.slotStart, at: 1)], to: "a.\(format.rawValue)") }
   }
 
   @Test func `events that aren't in order are refused`() throws {
-    let writer = try EventWriter(path: folder.path("order.csv"))
+    let writer = try EventWriter(path: folder.path("order.csv"), of: .rollup)
     writer.write([Event(.slotStart, at: 2), Event(.slotStart, at: 1)][...])
     #expect(throws: Diagnostic.self) { try writer.finish() }
   }
 
+  @Test func `a writer refuses a kind that its catalogue lacks`() throws {
+    let writer = try EventWriter(path: folder.path("foreign.csv"))
+    writer.write([Event(.slotStart, at: 1)][...])
+    #expect(throws: Diagnostic.self) { try writer.finish() }
+  }
+
   @Test func `the fields of a kind have different names`() {
-    for kind in EventKind.allCases {
-      let keys = Event(kind, at: 0, value: 1, detail: 1, extra: 1).json.members.map(\.key)
+    for kind in EventCatalogue.rollup.kinds {
+      let event = Event(kind, at: 0, value: 1, detail: 1, extra: 1)
+      let keys = EventCatalogue.rollup.json(of: event).members.map(\.key)
       #expect(Set(keys).count == keys.count, "\(kind.name)")
     }
-    #expect(Set(EventKind.allCases.map(\.name)).count == EventKind.allCases.count)
+    #expect(Set(EventCatalogue.rollup.kinds.map(\.name)).count == EventCatalogue.rollup.kinds.count)
   }
 }

@@ -74,16 +74,16 @@ struct MonitorTests {
         event: .decided(SequenceNumber(number), block: 1, View(number), proposer: 1), by: NodeID(0))
     }
     var monitor = Monitor()
-    for row in EventLines(.csv).text(of: recorder.events).split(separator: "\n") {
-      if let event = EventLines.event(inRow: row) { monitor.record(event) }
-    }
+    let lines = EventLines(.csv)
+    let rows = lines.text(of: recorder.events).split(separator: "\n")
+    for case let event? in lines.events(inRows: rows) { monitor.record(event) }
     #expect(monitor.failures == 100 && monitor.rounds.total == 100)
     #expect(
       monitor.rounds.first?.view == View(first)
         && monitor.rounds.first?.sequence == SequenceNumber(first))
   }
 
-  @Test(arguments: EventKind.allCases.filter(\.isOfReplicas))
+  @Test(arguments: EventCatalogue.replicas.kinds.filter(\.isOfReplicas))
   func `each typed event survives its row`(_ kind: EventKind) throws {
     var row = Event(kind, at: 5, subject: NodeID(3), value: 1 << 50 + 7, detail: 2, extra: 1 << 40)
     row.sequence = SequenceNumber(1 << 45)
@@ -127,7 +127,7 @@ struct MonitorTests {
   @Test func `a monitor accepts any events`() {
     var monitor = Monitor()
     for value in [0, 1, 70, .max] as [UInt64] {
-      for kind in EventKind.allCases {
+      for kind in EventCatalogue.replicas.kinds {
         for number in [0, 1, UInt32.max - 1, .max] {
           let event = Event(
             kind, at: Micros(value), slot: number, actor: NodeID(Int(number)),

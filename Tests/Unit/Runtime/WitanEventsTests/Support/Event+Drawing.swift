@@ -1,13 +1,15 @@
 import Witan
 import WitanEvents
 import WitanPropertyKit
+import WitanRollupEvents
 
 extension Generator where Value == Event {
   /// Any events, whether or not they make sense.
   static var events: Generator {
     Generator { draw in
       Event(
-        try draw(.cases(of: EventKind.self)), at: Micros(try draw(.integers(in: 0...(.max)))),
+        try draw(.elements(of: EventCatalogue.rollup.kinds)),
+        at: Micros(try draw(.integers(in: 0...(.max)))),
         slot: try draw(.integers(in: 0...(.max))),
         actor: NodeID(Int(try draw(.integers(in: 0...UInt32.max)))),
         subject: NodeID(Int(try draw(.integers(in: 0...UInt32.max)))),

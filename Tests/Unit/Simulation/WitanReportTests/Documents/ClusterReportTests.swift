@@ -81,7 +81,7 @@ struct ClusterReportTests {
   @Test func `any events result in a complete page`() {
     var events: [Event] = []
     for value in [0, 1, 70, .max] as [UInt64] {
-      for kind in EventKind.allCases {
+      for kind in EventCatalogue.replicas.kinds {
         for number in [0, 1, UInt32.max - 1, .max] {
           events.append(
             Event(

@@ -22,7 +22,7 @@ struct AdversaryMessageTests {
     coalition.signers[1] = [cluster.machines[1].signer]
     let (homes, now, genesis) = (cluster.fabric.homes, cluster.now, cluster.genesis)
     return AdversaryContext(
-      of: &cluster.machines[1], at: 1, homes: homes, now: now, genesis: genesis,
+      of: &cluster.machines[1], draw: Draw(seed: 1), homes: homes, now: now, genesis: genesis,
       coalition: coalition)
   }
 

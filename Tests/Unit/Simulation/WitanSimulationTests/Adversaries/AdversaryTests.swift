@@ -1,7 +1,6 @@
 import Testing
 import Witan
 import WitanLedgerSimulation
-import WitanTestSupport
 
 @testable import WitanSimulation
 
@@ -40,18 +39,19 @@ struct AdversaryTests {
     case "crash-repeat": counts.crashes > 0
     case "slow-leader", "rival-proposals": counts.delayed > 0
     case "censoring-leader", "epoch-churn", "wrong-verdicts": counts.misjudged > 0
+    // Name a new adversary above, unless it makes messages up.
     default: counts.fabricated > 0
     }
   }
 
-  @Test(arguments: names.sweep(every: 10))
+  @Test(arguments: names)
   func `an adversary misbehaves as described, and does no harm`(
     name: String
   ) throws {
     var story = try StoryRun(Self.scenario(name))
     #expect(story.flaws(in: [.safe, .live]) == [])
     for machine in story.run.cluster.corrupted {
-      let counts = story.run.cluster.misbehaviour(of: machine)
+      let counts = story.run.cluster.machines[machine].misbehaviour
       #expect(Self.isAsDescribed(name, counts), "\(counts)")
     }
   }

@@ -79,9 +79,9 @@ struct AttackTests {
         cluster.run(for: .milliseconds(10))
       }
     }
-    cluster.crash(3)
+    cluster.crash(machine: 3)
     goOn { $0.replica(at: 0).executed >= 100 }
-    try cluster.restart(ReplicaID(3))
+    #expect(cluster.restart(machine: 3) == nil)
     goOn { $0.replica(at: 3).executed.advanced(by: 8) >= $0.replica(at: 0).executed }
     let (newcomer, other) = (cluster.replica(at: 3).executed, cluster.replica(at: 0).executed)
     #expect(newcomer.advanced(by: 8) >= other, "it has executed \(newcomer) of \(other)")

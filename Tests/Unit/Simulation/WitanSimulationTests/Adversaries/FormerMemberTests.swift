@@ -22,13 +22,13 @@ struct FormerMemberTests {
     var run = try Run(scenario)
     run.pass(until: .milliseconds(100))
     #expect(run.cluster.faulty.isEmpty)
-    #expect(run.cluster.misbehaviour(of: 0).isEmpty)
+    #expect(run.cluster.machines[0].misbehaviour.isEmpty)
     let outcome = run.complete(scenario)
     #expect(outcome.isComplete && run.violations == [])
     #expect((2...6).allSatisfy { run.cluster.replica(at: $0).epoch == 2 })
     #expect(run.cluster.faulty == [0, 1])
     #expect(run.oracle.context.faulty == [0, 1])
-    #expect(run.cluster.misbehaviour(of: 0).fabricated > 0)
+    #expect(run.cluster.machines[0].misbehaviour.fabricated > 0)
     // They aren't members any more, so progress is still demanded.
     #expect(run.noProgressReason == nil)
   }

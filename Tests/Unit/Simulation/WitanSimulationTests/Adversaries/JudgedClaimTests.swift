@@ -126,7 +126,7 @@ struct JudgedClaimTests {
     let roots = try (0..<2).map { _ in
       var run = try Run(scenario)
       _ = run.complete(scenario)
-      return run.cluster.stateRoots
+      return run.cluster.machines.stateRoots
     }
     #expect(roots[0] == roots[1])
     #expect(Set(roots[0]).count == 1)

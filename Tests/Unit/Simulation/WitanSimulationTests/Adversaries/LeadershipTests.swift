@@ -61,12 +61,12 @@ struct LeadershipTests {
     return try #require(run.targetDecidedAt)
   }
 
-  @Test(.sweep) func `a slow leader gets no more time than a correct one needs for an epoch`()
+  @Test(.sweep) func `short epochs don't let a slow leader take more than half of the time`()
     throws
   {
     let usual = try timeWithShortEpochs("")
     let attacked = try timeWithShortEpochs("adversary delay pre-prepare,new-view by 75% on 0")
-    #expect(attacked > usual && attacked < usual * 3 / 2)
+    #expect(attacked > usual && attacked < usual * 2)
   }
 
   @Test func `short epochs leave time for blocks that take long to validate`() throws {

@@ -33,9 +33,9 @@ struct TriggerTests {
     var cluster = try Self.cluster(AdversaryRole("silent", machines: [1], victims: [2]))
     let sent = Self.sent(by: 1, in: &cluster).filter { $0.message.kind == .prepare }
     #expect(Set(sent.map(\.receiver)) == [0, 3])
-    #expect(cluster.misbehaviour(of: 1).withheld > 0)
-    #expect(cluster.misbehaviour(of: 1).fabricated == 0)
-    for machine in [0, 2, 3] { #expect(cluster.misbehaviour(of: machine).isEmpty) }
+    #expect(cluster.machines[1].misbehaviour.withheld > 0)
+    #expect(cluster.machines[1].misbehaviour.fabricated == 0)
+    for machine in [0, 2, 3] { #expect(cluster.machines[machine].misbehaviour.isEmpty) }
     #expect(cluster.corrupted == [1])
   }
 
@@ -51,20 +51,20 @@ struct TriggerTests {
 
   @Test func `an adversary acts only in its views`() throws {
     var cluster = try Self.cluster(AdversaryRole("silent", machines: [1], trigger: .at(view: 1)))
-    #expect(cluster.misbehaviour(of: 1).isEmpty)
+    #expect(cluster.machines[1].misbehaviour.isEmpty)
     cluster = try Self.cluster(AdversaryRole("silent", machines: [1], trigger: .at(view: 0)))
-    #expect(!cluster.misbehaviour(of: 1).isEmpty)
+    #expect(!cluster.machines[1].misbehaviour.isEmpty)
   }
 
   @Test func `an adversary acts with its probability`() throws {
     let never = try Self.cluster(
       AdversaryRole("double-voter", machines: [1], trigger: Trigger(chance: 0)))
-    #expect(never.misbehaviour(of: 1).isEmpty)
+    #expect(never.machines[1].misbehaviour.isEmpty)
     let always = try Self.cluster(AdversaryRole("double-voter", machines: [1]))
     let sometimes = try Self.cluster(
       AdversaryRole("double-voter", machines: [1], trigger: Trigger(chance: 0.5)))
-    #expect(always.misbehaviour(of: 1).fabricated == 8)
-    #expect((1...7).contains(sometimes.misbehaviour(of: 1).fabricated))
+    #expect(always.machines[1].misbehaviour.fabricated == 8)
+    #expect((1...7).contains(sometimes.machines[1].misbehaviour.fabricated))
   }
 
   /// Tries to sign for other replicas.
@@ -88,12 +88,12 @@ struct TriggerTests {
     cluster.corrupt(2, with: Impostor(), coalition: 1)
     cluster.submit(.put(key: [1], value: [1]))
     cluster.run(for: .seconds(1))
-    #expect(cluster.misbehaviour(of: 1).isEmpty && cluster.misbehaviour(of: 2).isEmpty)
+    #expect(cluster.machines[1].misbehaviour.isEmpty && cluster.machines[2].misbehaviour.isEmpty)
     cluster.corrupt(3, with: Impostor(), coalition: 1)
     cluster.submit(.put(key: [2], value: [2]))
     cluster.run(for: .seconds(1))
-    #expect(cluster.misbehaviour(of: 2).delayed > 0)
-    #expect(cluster.misbehaviour(of: 1).isEmpty)
+    #expect(cluster.machines[2].misbehaviour.delayed > 0)
+    #expect(cluster.machines[1].misbehaviour.isEmpty)
   }
 
   @Test(arguments: Adversaries.all.map(\.name))

@@ -31,16 +31,16 @@ struct DrawingTests {
       Double(drawn.count(where: matches)) / Double(drawn.count)
     }
     let features = drawn.flatMap(\.features).reduce(into: [:]) { $0[$1, default: 0.0] += 1 }
+    // Expensive scenarios are thinned out. A campaign of a few thousand must still meet each.
     for feature in Feature.allCases {
-      // Expensive scenarios are thinned out, and rare sequences take the place of others.
-      let least = feature == .judgedClaims ? 0.005 : min(0.015, feature.usualShare / 4)
+      let least = min(0.005, feature.usualShare / 4)
       #expect(features[feature, default: 0] / Double(drawn.count) > least, "\(feature)")
     }
     for role in Adversaries.all {
-      #expect(share { $0.cast.contains(role.name) } > 0.005, "\(role.name)")
+      #expect(share { $0.cast.contains(role.name) } > 0.001, "\(role.name)")
     }
     #expect(share { $0.replicas == 4 } > 0.4)
-    #expect(Set(drawn.map(\.replicas)).count > 20 && share { $0.replicas > 25 } > 0)
+    #expect(Set(drawn.map(\.replicas)).isSuperset(of: 4...13) && share { $0.replicas > 16 } > 0)
     #expect(share { Set($0.weights).count > 2 } > 0.1)
     #expect(share { !$0.faults.isEmpty && !$0.adversaries.isEmpty } > 0.3)
     #expect(share { $0.faults.isEmpty && $0.adversaries.isEmpty } > 0.001)

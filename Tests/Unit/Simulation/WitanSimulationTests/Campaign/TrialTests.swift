@@ -58,7 +58,7 @@ struct TrialTests {
       ("adversary invalid-blocks on 0", [.blockRefused]),
       ("application ledger\njudge simulated\noperations 1\nblocks 10", [.claimPaid]),
       (
-        "application ledger\njudge simulated\noperations 1\nblocks 8\nreplicas 7\nview-timeout 300ms\nseed 2\n"
+        "application ledger\njudge simulated\noperations 1\nblocks 8\nreplicas 7\nview-timeout 300ms\n"
           + "adversary invalid-blocks on 0\nadversary wrong-verdicts on 1 in coalition 1",
         [.falseVote, .blockRefused]
       ),
@@ -75,11 +75,14 @@ struct TrialTests {
       ),
     ])
   func `milestones are detected`(text: String, milestones: [Milestone]) throws {
-    let trial = try trial(text)
-    #expect(trial.verdict == nil)
-    for milestone in milestones {
-      #expect(trial.reached.contains(milestone), "\(milestone) in \(trial.reached.all)")
+    // Adversaries choose among their tricks at random.
+    var missing = milestones
+    for seed in 1...24 where !missing.isEmpty {
+      let trial = try trial("\(text)\nseed \(seed)")
+      #expect(trial.verdict == nil)
+      missing.removeAll(where: trial.reached.contains)
     }
+    #expect(missing == [])
   }
 
   @Test func `the final requests don't count as milestones`() throws {

@@ -35,13 +35,18 @@ struct ConformanceTests {
   func `a violation names the replica and the rule`(rule: String) throws {
     var run = try Run(.init(replicas: 4, seed: 2), blocks: 6)
     run.pass(until: .milliseconds(300))
+    func flushJournal() {
+      var machine = run.cluster.machines[2]
+      machine.host.flushJournal()
+      machine.queue(.alarm, on: &run.cluster.fabric)
+      run.cluster.machines[2] = machine
+      run.pass(until: run.cluster.now)
+    }
     // A step is named by its own rule only if no record before it waits for a write.
-    run.cluster.machines[2].host.flushJournal()
-    run.cluster.perform(at: 2)
+    flushJournal()
     Self.lapses[rule]?(&run.cluster.machines[2].host.engine)
     run.cluster.machines[2].host.engine.performEffects()
-    run.cluster.machines[2].host.flushJournal()
-    run.cluster.perform(at: 2)
+    flushJournal()
     run.pass(until: .milliseconds(400))
     let found = run.violations.filter { $0.kind == .conformance }.map {
       $0.detail.prefix { $0 != ":" }

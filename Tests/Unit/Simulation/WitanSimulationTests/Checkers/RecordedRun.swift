@@ -31,8 +31,8 @@ struct RecordedRun: Sendable {
     clients = (4..<6).map { authority.signer($0) }
     var observations: [Observation] = []
     for round in 0..<12 {
-      if round == 6 { cluster.crash(3) }
-      if round == 7 { _ = cluster.restart(3 as Int) }
+      if round == 6 { cluster.crash(machine: 3) }
+      if round == 7 { cluster.restart(machine: 3) }
       let key = [UInt8(round % 3)]
       let tag = UInt64(round)
       for client in 0..<2 {

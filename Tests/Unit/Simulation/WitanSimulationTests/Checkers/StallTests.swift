@@ -15,7 +15,7 @@ struct StallTests {
 
   @Test func `the diagnosis names replicas that are behind, and what they lack`() throws {
     var run = try run(4, seed: 4)
-    run.cluster.partition([[0, 1, 2], [3]])
+    run.cluster.fabric.partition([[0, 1, 2], [3]])
     run.run(until: .seconds(2))
     let words = run.diagnosis.description
     #expect(words.contains("R3 is cut off from r0, r1 and r2."), "\(words)")
@@ -27,18 +27,18 @@ struct StallTests {
 
   @Test func `a link that loses all messages counts as cut`() throws {
     var run = try run(4, seed: 5)
-    run.cluster.set(LinkQuality(loss: 1), from: [2, 3], to: [0, 1])
+    run.cluster.fabric.set(LinkQuality(loss: 1), from: [2, 3], to: [0, 1])
     #expect(run.noProgressReason == .noQuorum(connected: 2, needed: 3))
   }
 
   @Test func `progress is demanded if any quorum is connected`() throws {
     var run = try run(6, seed: 6)
     // The other replicas reach two of the quorum each, and look like a group of the same size.
-    run.cluster.cut(from: [0], to: [1, 4, 5])
-    run.cluster.cut(from: [1], to: [2, 3])
+    run.cluster.fabric.cut(from: [0], to: [1, 4, 5])
+    run.cluster.fabric.cut(from: [1], to: [2, 3])
     #expect(run.noProgressReason == nil)
     #expect(run.diagnosis.description.contains("R0 and r1 are cut off from r2, r3, r4 and r5."))
-    run.cluster.cut(from: [2], to: [5])
+    run.cluster.fabric.cut(from: [2], to: [5])
     #expect(run.noProgressReason == .noQuorum(connected: 3, needed: 4))
   }
 

@@ -76,7 +76,8 @@ struct StateTests {
       parsing: "checkpoint 2\nwindow 4\nepoch 4\nblocks 20\n0us reconfigure 0 1 2 3:2")
     var run = try Run(scenario)
     _ = run.complete(scenario)
-    let body = AnswerBody(client: run.cluster.key(of: 0), query: .zero, outcome: .result([]))
+    let body = AnswerBody(
+      client: run.cluster.clients[0].signer.publicKey, query: .zero, outcome: .result([]))
     let end = try #require(run.cluster.replica(at: 0).lineage.changes(after: 0).first).certificate
       .sequence
     for sequence in [end, end.previous] {

@@ -31,7 +31,7 @@ struct ViewTimeoutTests {
       let request = Request(
         number: round, expiry: 10_000, operations: [[9]], signer: rogue,
         chain: cluster.genesis.digest)
-      cluster.send(request, to: [1, 2, 3])
+      cluster.fabric.send(request, to: [1, 2, 3])
       cluster.run(for: .milliseconds(137 + round % 50))
     }
     cluster.run(for: .seconds(5))
@@ -51,12 +51,14 @@ struct ViewTimeoutTests {
       let request = Request(
         number: 1, expiry: 10_000, operations: [[9]], signer: authority.signer(rogue),
         chain: cluster.genesis.digest)
-      cluster.send(request, to: [1, 2, 3])
+      cluster.fabric.send(request, to: [1, 2, 3])
     }
     cluster.run(for: .seconds(5))
     let observations = cluster.takeObservations()
     #expect(Self.blame(in: observations).isEmpty)
-    #expect(observations.executedRequests.allSatisfy { $0 == 3_000 })
+    // Those that wait for seconds are refused as busy, and these clients don't repeat them.
+    #expect(observations.executedRequests.allSatisfy { $0 > 1_000 })
+    #expect(cluster.machines.allSatisfy { $0.host.waitingRequests == 0 })
   }
 
   // Red if requests that wait behind others count against the leader.

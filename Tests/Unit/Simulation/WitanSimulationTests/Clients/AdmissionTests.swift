@@ -76,7 +76,7 @@ struct AdmissionTests {
     #expect(network.cluster.governance.isRestricted && network.suspicions == 0)
     for machine in network.cluster.machines {
       let blamed = machine.host.engine.statistics.senders.filter { $0.value.invalidBytes > 0 }
-      #expect(blamed.keys.allSatisfy { $0 == .machine(Cluster.stranger) })
+      #expect(blamed.keys.allSatisfy { $0 == .address(Stranger.address) })
     }
   }
 
@@ -90,7 +90,7 @@ struct AdmissionTests {
       signer: network.cluster.administration.administrators[0],
       chain: network.cluster.genesis.digest)
     #expect(try network.offer(50, seconds: 2).heavy.successes > 64)
-    network.cluster.send(approval)
+    network.cluster.fabric.send(approval)
     network.cluster.run(for: .seconds(1))
     #expect(network.cluster.governance.isRestricted)
   }

@@ -41,11 +41,11 @@ struct ClientTests {
 
   @Test func `an open loop sends requests without waiting for answers`() throws {
     var cluster = try Self.cluster(clients: 1)
-    cluster.partition([[0, 1], [2, 3]])
+    cluster.fabric.partition([[0, 1], [2, 3]])
     cluster.startClient(0, Load(.openLoop(gap: .fixed(100_000)), limit: 20))
     cluster.run(for: .seconds(3))
     #expect(Self.finished(cluster.takeObservations()).isEmpty)
-    cluster.heal()
+    cluster.fabric.heal()
     cluster.run(for: .seconds(60))
     #expect(Self.ran(Self.finished(cluster.takeObservations())) == 20)
   }

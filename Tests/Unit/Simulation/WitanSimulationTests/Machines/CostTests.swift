@@ -71,8 +71,8 @@ struct CostTests {
       var run = try Run(scenario, keepsLog: false)
       while run.decidedFinally < 12 { run.step() }
       let before = run.cluster.replica(at: 2).view
-      run.cluster.crash(run.cluster.genesis.members[run.cluster.replica(at: 2).leader].id)
-      run.cluster.heal()
+      run.cluster.crash(machine: Int(run.cluster.replica(at: 2).currentLeader.rawValue))
+      run.cluster.fabric.heal()
       run.run(until: .seconds(120))
       #expect(run.isDone && run.violations == [])
       return run.cluster.replica(at: 2).view.rawValue - before.rawValue
@@ -88,7 +88,9 @@ struct CostTests {
       adversary invent commit every 1ms on 3;adversary alter commit to other-content on 3
       """)
     #expect(run.isDone && run.suspicions.isEmpty)
-    #expect(run.cluster.machines[1].processor.waiting.count <= run.cluster.queueLimit + 8)
+    #expect(
+      run.cluster.machines[1].processor.waiting.count <= run.cluster.machines[1].processor
+        .queueLimit + 8)
   }
 
   @Test func `a crash frees the packets that waited`() throws {
@@ -96,8 +98,8 @@ struct CostTests {
       "blocks 100;clients 4;batch 1;costs verify:20ms;cores 2;limit 300ms;250ms.. pause 2")
     #expect(!run.cluster.machines[1].processor.waiting.isEmpty)
     run.stopAsking()
-    for replica in 0..<4 { run.cluster.crash(ReplicaID(UInt32(replica))) }
-    for client in 0..<4 { run.cluster.cut(from: [4 + client], to: [0, 1, 2, 3]) }
+    for replica in 0..<4 { run.cluster.crash(machine: replica) }
+    for client in 0..<4 { run.cluster.fabric.cut(from: [4 + client], to: [0, 1, 2, 3]) }
     run.pass(until: .seconds(1))
     #expect(run.cluster.fabric.packets.count == 0)
   }

@@ -94,7 +94,8 @@ struct DiskTests {
         """)
     var story = try StoryRun(scenario)
     #expect(story.flaws(in: [.safe, .live, .unfit([])]) == [])
-    #expect(story.run.cluster.machines[3].life > 0 && story.run.cluster.standing(of: 3) == .running)
+    #expect(
+      story.run.cluster.machines[3].life > 0 && story.run.cluster.machines[3].state == .running)
   }
 
   @Test func `every flipped bit is detected`() {
@@ -121,10 +122,8 @@ struct DiskTests {
     var cluster = try Cluster(.init(replicas: 4, seed: 1))
     cluster.machines[2].disk.write([Self.unreadable], isWhole: true)
     _ = cluster.machines[2].disk.finishWriting()
-    cluster.crash(2)
-    #expect(throws: Cluster.Failure.unfit(2, .journalUnreadable)) {
-      try cluster.restart(ReplicaID(2))
-    }
+    cluster.crash(machine: 2)
+    #expect(cluster.restart(machine: 2) == .journalUnreadable)
   }
 
   @Test func `an empty disk has no bit to flip`() throws {

@@ -45,7 +45,7 @@ struct FollowerTests {
   @Test func `a follower with two keys is fed, whichever of them is admitted`() throws {
     var cluster = try Cluster(scenario("").configuration)
     cluster.replaceKey(of: 4)
-    for signer in cluster.machines[4].laterSigners + [cluster.machines[4].signer] {
+    for signer in cluster.machines[4].signers.reversed() {
       for change in [NetworkChange.remove(4), .addFollower(4, key: signer.publicKey)] {
         cluster.approve(change)
         cluster.run(for: .seconds(10))

@@ -16,17 +16,16 @@ struct MachineTests {
     return try Run(configuration, blocks: blocks)
   }
 
-  @Test(arguments: [0, 1]) func `a machine may crash between any two actions`(machine: UInt32)
+  @Test(arguments: [0, 1]) func `a machine may crash between any two actions`(victim: Int)
     throws
   {
-    let victim = ReplicaID(machine)
     for count in (0..<24).sweep(every: 3) {
       var run = try run(seed: 9, blocks: 4)
-      run.cluster.crash(victim, afterActions: count)
+      run.cluster.crash(machine: victim, afterActions: count)
       run.run(until: .seconds(20), onObservations: { _ in })
       #expect(run.isDone, "after \(count) actions: \(run.diagnosis)")
-      #expect(!run.cluster.liveness[Int(machine)], "it did less than \(count) actions")
-      try run.cluster.restart(victim)
+      #expect(!run.cluster.machines[victim].isUp, "it did less than \(count) actions")
+      #expect(run.cluster.restart(machine: victim) == nil)
       let excuse = run.conclude()
       #expect(excuse == nil && run.violations.isEmpty, "after \(count): \(run.violations)")
     }
@@ -47,10 +46,10 @@ struct MachineTests {
 
   @Test func `messages to a crashed machine are lost`() throws {
     var cluster = try Cluster(.init(replicas: 4, seed: 2))
-    cluster.crash(3)
+    cluster.crash(machine: 3)
     cluster.submit(.put(key: [1], value: [1]))
     cluster.run(for: .milliseconds(500))
-    try cluster.restart(ReplicaID(3))
+    #expect(cluster.restart(machine: 3) == nil)
     cluster.run(for: 1)
     #expect(cluster.replica(at: 3).executed == 0)
     cluster.run(for: .seconds(10))
@@ -61,13 +60,15 @@ struct MachineTests {
   func `a journal without its records is reported before any restart`(isLost: Bool) throws {
     var run = try Run(.init(replicas: 4, seed: 2), blocks: 6)
     run.pass(until: .milliseconds(300))
-    if isLost { run.cluster.machines[2].journalWatch = JournalWatch() }
-    run.cluster.crash(0)
-    run.run(until: .seconds(10))
-    #expect(
-      run.violations.contains {
-        $0.node == 2 && $0.detail.contains("in a restart it would forget")
-      } == isLost)
+    var machine = run.cluster.machines[2]
+    machine.host.flushJournal()
+    machine.run(at: machine.clock.moment(at: run.cluster.now))
+    var watch = JournalWatch()
+    let faults = watch.faults(
+      ofWriting: isLost ? [] : machine.disk.journal, isWhole: true, by: &machine.host,
+      repliedUpTo: 0
+    )
+    #expect(faults.contains { $0.contains("in a restart it would forget") } == isLost)
   }
 
   @Test func `a fast clock times out earlier and a slow one later`() throws {
@@ -76,7 +77,7 @@ struct MachineTests {
       configuration.watch = [.reports]
       var cluster = try Cluster(configuration)
       for machine in 1...3 { cluster.setClock(machine, drift: drift) }
-      cluster.crash(0)
+      cluster.crash(machine: 0)
       cluster.submit(.put(key: [1], value: [1]))
       var time: Micros?
       while time == nil, cluster.now < .seconds(60), cluster.step() {

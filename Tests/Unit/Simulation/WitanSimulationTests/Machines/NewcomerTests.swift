@@ -23,10 +23,10 @@ struct NewcomerTests {
     }
     _ = cluster.takeObservations()
     let begins = cluster.now
-    try cluster.restart(ReplicaID(3))
+    #expect(cluster.restart(machine: 3) == nil)
     pass(&cluster, until: 3, has: 12)
     #expect(cluster.replica(at: 3).executed >= 12)
-    #expect(cluster.stateRoots[3] == cluster.stateRoots[0])
+    #expect(cluster.machines.stateRoots[3] == cluster.machines.stateRoots[0])
     // Enough chunks to fetch them from several members.
     #expect(cluster.machines[3].disk.worker.store.digests().count > 8 * Bounds.chunkPages)
     #expect(cluster.now - begins < .seconds(20))

@@ -108,7 +108,7 @@ struct NetworkTests {
     cluster.submit(.put(key: [1], value: [1]))
     // The leader's proposal is on its way.
     cluster.run(for: .milliseconds(15))
-    cluster.cut(from: [0], to: [1, 2, 3])
+    cluster.fabric.cut(from: [0], to: [1, 2, 3])
     cluster.run(for: .milliseconds(30))
     var lost: Set<Int> = []
     for observation in cluster.takeObservations() {
@@ -119,11 +119,11 @@ struct NetworkTests {
 
   @Test func `a clogged link holds messages until it is healed`() throws {
     var cluster = try Cluster(.init(replicas: 4, seed: 1))
-    cluster.clog(from: [0], to: [1, 2, 3])
+    cluster.fabric.clog(from: [0], to: [1, 2, 3])
     cluster.submit(.put(key: [1], value: [1]))
     cluster.run(for: .milliseconds(400))
     #expect(cluster.executedByAll == 0)
-    cluster.heal()
+    cluster.fabric.heal()
     // The held messages arrive before any retransmission.
     cluster.run(for: .milliseconds(60))
     #expect(cluster.executedByAll == 1)

@@ -34,8 +34,8 @@ struct ScenarioRunTests {
     let outcome = run.complete(scenario)
     #expect(try #require(outcome.decidedAt) < .seconds(3))
     #expect(run.cluster.now >= .seconds(6))
-    #expect(run.cluster.standing(of: 1) == .running)
-    #expect(run.cluster.standing(of: 2) == .halted)
+    #expect(run.cluster.machines[1].state == .running)
+    #expect(run.cluster.machines[2].state == .paused)
     #expect(outcome.isComplete)
   }
 
@@ -47,7 +47,7 @@ struct ScenarioRunTests {
     #expect(run.cluster.now == .seconds(8))
     #expect(outcome.noProgressReason == .noQuorum(connected: 2, needed: 3))
     #expect(outcome.diagnosis?.sentences.contains("R0 and r1 are down.") == true)
-    #expect(run.cluster.standing(of: 0) == .down)
+    #expect(run.cluster.machines[0].state == .down)
   }
 
   @Test func `a run without pending requests needs no quorum`() throws {
@@ -79,9 +79,9 @@ struct ScenarioRunTests {
     var run = try Run(scenario)
     run.advance(scenario, until: 999_999)
     #expect(run.cluster.now == 999_999)
-    #expect(run.cluster.standing(of: 3) == .running)
+    #expect(run.cluster.machines[3].state == .running)
     run.advance(scenario, until: .seconds(1))
-    #expect(run.cluster.standing(of: 3) == .down)
+    #expect(run.cluster.machines[3].state == .down)
   }
 
   @Test func `the callbacks receive all blocks and observations`() throws {

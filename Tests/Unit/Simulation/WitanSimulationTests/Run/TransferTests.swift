@@ -16,10 +16,10 @@ struct TransferTests {
     load.valueSize = 60_000
     load.reads = 0
     var run = try Run(configuration, blocks: .max, load: load, isChecked: false)
-    run.cluster.crash(3)
+    run.cluster.crash(machine: 3)
     run.pass(until: .seconds(2))
     let begun = run.cluster.replica(at: 0).executed
-    try run.cluster.restart(ReplicaID(3))
+    #expect(run.cluster.restart(machine: 3) == nil)
     run.pass(until: .seconds(5))
     let (newcomer, other) = (
       run.cluster.replica(at: 3).executed, run.cluster.replica(at: 0).executed

@@ -64,9 +64,11 @@ struct StoryRun {
     switch expectation {
     case .safe: return run.violations.map(\.description)
     case .live:
-      return unless(
-        outcome.isComplete && run.isAtRest && outcome.noProgressReason == nil,
-        "not live, decided \(run.decided): \(run.diagnosis)")
+      guard outcome.isComplete, outcome.noProgressReason == nil else {
+        return ["not live, decided \(run.decided): \(run.diagnosis)"]
+      }
+      // With loss, a last call may still be on its way. The final phase then decides.
+      return run.isIdle ? [] : flaws(in: .recovers)
     case .stuck(let words): return stuck(words)
     case .recovers:
       let excuse = run.conclude()
@@ -87,7 +89,7 @@ struct StoryRun {
     case .steady: return unless(run.viewChanges.isEmpty, "\(run.viewChanges.count) views")
     case .epoch(let epoch):
       let epochs = run.oracle.context.names.indices.filter(run.oracle.context.isCorrect)
-        .filter { run.cluster.liveness[$0] }.map { run.cluster.replica(at: $0).epoch }
+        .filter { run.cluster.machines[$0].isUp }.map { run.cluster.replica(at: $0).epoch }
       return unless(epochs.allSatisfy { $0 == Epoch(epoch) }, "epochs \(epochs)")
     case .transfers(let nodes):
       return unless(

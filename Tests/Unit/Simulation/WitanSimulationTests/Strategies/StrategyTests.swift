@@ -158,9 +158,9 @@ struct StrategyTests {
     #expect(scenario.isWithinFaultBound)
     var run = try Run(scenario, keepsLog: false)
     run.pass(until: .milliseconds(200))
-    #expect(run.cluster.faulty.isEmpty && run.cluster.misbehaviour(of: 0).isEmpty)
+    #expect(run.cluster.faulty.isEmpty && run.cluster.machines[0].misbehaviour.isEmpty)
     run.pass(until: .milliseconds(1_500))
-    #expect(run.cluster.faulty == [0, 1, 2] && run.cluster.misbehaviour(of: 0).fabricated > 0)
+    #expect(run.cluster.faulty == [0, 1, 2] && run.cluster.machines[0].misbehaviour.fabricated > 0)
     #expect(run.violations == [])
   }
 

@@ -83,7 +83,7 @@ struct LimitsTests {
     var run = try StoryRun(story.scenario)
     let flaws = run.flaws(in: story.expectations)
     #expect(flaws.isEmpty)
-    let roots = Set(run.run.cluster.stateRoots)
+    let roots = Set(run.run.cluster.machines.stateRoots)
     #expect(roots.count == 1)
   }
 }

@@ -1,7 +1,7 @@
 /// A claim that a node has to judge for its host.
-public struct SolverRun: Sendable {
+public struct SolverJob: Sendable {
   public let claim: any Provable
-  /// Whether a vote waits for the ruling. Give other runs only a quarter of the time: a correct
+  /// Whether a vote waits for the ruling. Give other jobs only a quarter of the time: a correct
   /// leader must not propose claims that slower replicas can't judge before they vote.
   public let isUrgent: Bool
   let digest: Digest

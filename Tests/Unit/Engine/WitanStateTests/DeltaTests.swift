@@ -4,7 +4,7 @@ import WitanDraw
 import WitanPropertyKit
 import WitanState
 
-/// A state that is saved with runs, beside a dictionary.
+/// A state that is saved with deltas, beside a dictionary.
 private struct History {
   /// The cache is so small that it often evicts pages, and the links between them.
   var worker = StateWorker(MemoryPages(), cacheBytes: 64 << 10)
@@ -18,7 +18,7 @@ private struct History {
     var next = map
     try next.apply(changes)
     for change in changes { model[change.key] = change.value }
-    root = try worker.save(next, keeping: [], runThreshold: threshold)
+    root = try worker.save(next, keeping: [], deltaThreshold: threshold)
   }
 
   func pages() throws -> [Digest: Page] {
@@ -28,7 +28,7 @@ private struct History {
   }
 }
 
-struct RunTests {
+struct DeltaTests {
   private static func rows(_ indices: some Sequence<Int>, _ byte: Int, size: Int = 100) -> [StateMap
     .Change]
   {
@@ -51,7 +51,7 @@ struct RunTests {
         }
         try history.save(changes)
         try twin.apply(changes)
-        twin = try twin.hashed(runThreshold: 0)
+        twin = try twin.hashed(deltaThreshold: 0)
         try expect(twin.root == history.root)
 
         let (start, end, key) = (draw.key(), draw.key(), draw.pick(keys) ?? [])

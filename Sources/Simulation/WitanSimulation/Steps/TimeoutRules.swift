@@ -14,7 +14,7 @@ struct TimeoutRules: Sendable {
     longestRoundTrip = max(longestRoundTrip, roundTrip)
   }
 
-  /// A correct peer's answer is checked. It has waited in the inbox if that peer had to rest.
+  /// A correct peer's answer is checked, after it has waited in the inbox.
   mutating func add(roundTripUntilCheck roundTrip: Micros) {
     longestTask = max(longestTask, roundTrip - longestRoundTrip)
   }

@@ -1,0 +1,77 @@
+import Witan
+
+/// A stranger that floods all machines, over several connections and with a new key for each frame.
+///
+/// Its frames go to the hosts as they would on a node, and cost time only when a host has them
+/// checked. So the hosts' queues alone decide how much they delay others.
+struct Stranger: Sendable {
+  /// Its address, and the number of its first connection. Those of clients are lower.
+  static let address: UInt64 = 1 << 32
+  /// A flood without an end stops after this time, so that the cluster can become idle.
+  static let longestFlood = Micros.seconds(2)
+  private static let connectionsOfFlood: UInt64 = 4
+  /// Each connection sends one frame in this time.
+  private static let period = Micros.milliseconds(4)
+  /// Larger frames would be slow to simulate.
+  private static let frameBytes = 2_048
+
+  /// The number of frames that it has sent.
+  private var sent = 0
+
+  /// Sends the next frames of the planned flood with this number.
+  mutating func send(
+    _ flood: Flood, number: UInt32, to machines: inout Machines, in environment: inout Environment
+  ) {
+    for connection in Self.connections(ofFlood: number) {
+      let frame = nextFrame(of: flood, to: machines, in: &environment)
+      for index in machines.indices
+      where machines[index].state == .running && machines[index].isHonest {
+        machines[index].queue(
+          .clientJoined(connection, address: Self.address), on: &environment.fabric)
+        machines[index].queue(.frame(frame, from: .client(connection)), on: &environment.fabric)
+      }
+    }
+    environment.fabric.queue.schedule(
+      .flood, node: 0, number: number, at: environment.fabric.now + Self.period)
+  }
+
+  func endFlood(_ number: UInt32, at machines: inout Machines, on fabric: inout Fabric) {
+    for index in machines.indices where machines[index].isUp {
+      for connection in Self.connections(ofFlood: number) {
+        machines[index].queue(.clientLeft(connection), on: &fabric)
+      }
+    }
+  }
+
+  private static func connections(ofFlood number: UInt32) -> Range<UInt64> {
+    let first = address + UInt64(number) * connectionsOfFlood
+    return first..<first + connectionsOfFlood
+  }
+
+  private mutating func nextFrame(
+    of flood: Flood, to machines: Machines, in environment: inout Environment
+  ) -> [UInt8] {
+    sent += 1
+    let key = 1 << 25 + (flood == .repetitions ? 0 : sent)
+    guard let signer = environment.configuration.signers(key..<key + 1).first else { return [] }
+    let replica = machines[machines.mostAdvanced(of: machines.indices) ?? 0].host.engine.replica
+    let setting = Flood.Setting(
+      chain: environment.genesis.digest, epoch: replica.epoch,
+      executed: flood == .repetitions ? environment.genesis.firstHeight : replica.executed,
+      parameters: replica.parameters, limit: Self.frameBytes)
+    let frame = flood.frame(UInt64(sent), by: signer, in: setting)
+    if flood.hasRequests, case .request(let request)? = try? Call(decoding: frame) {
+      environment.fabric.emit(.clients, environment.fabric.clients.upperBound, .asked(request))
+    }
+    return frame
+  }
+
+  /// The time to check those of some frames that are the stranger's. The packets of others have
+  /// paid before.
+  static func timeToCheck(_ frames: [Unchecked], at costs: Costs) -> Micros {
+    frames.reduce(0) { time, unchecked in
+      guard case .client(address...) = unchecked.source else { return time }
+      return time + costs.verify + costs.hash * UInt64(unchecked.frame.count) / 1_024
+    }
+  }
+}

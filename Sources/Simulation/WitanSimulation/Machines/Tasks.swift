@@ -1,0 +1,76 @@
+import Witan
+import WitanDraw
+
+/// The actions of a host that take virtual time. They end in any order, as on a node's threads.
+struct Tasks: Sendable {
+  private var actions: [UInt32: HostAction] = [:]
+  /// The jobs of the executions among them.
+  private var jobs: [UInt32: ExecutionJob] = [:]
+  /// The number of the last task. A crash doesn't reset it, so that an old event ends no new task.
+  private var last: UInt32 = 0
+  private var draw: Draw
+
+  init(draw: Draw) { self.draw = draw }
+
+  var isEmpty: Bool { actions.isEmpty }
+
+  subscript(number: UInt32) -> HostAction? { actions[number] }
+
+  /// Returns the task's number.
+  mutating func add(_ action: HostAction, job: ExecutionJob?) -> UInt32 {
+    last &+= 1
+    actions[last] = action
+    jobs[last] = job
+    return last
+  }
+
+  /// Returns the task's job, if it is an execution.
+  @discardableResult
+  mutating func remove(_ number: UInt32) -> ExecutionJob? {
+    actions[number] = nil
+    return jobs.removeValue(forKey: number)
+  }
+
+  /// Removes the questions about requests or blocks whose answers the host no longer needs.
+  mutating func withdraw(_ digests: [Digest]) {
+    actions = actions.filter {
+      guard case .ask(let question) = $0.value, let subject = question.subject else { return true }
+      return !digests.contains(subject)
+    }
+  }
+
+  mutating func removeAll() {
+    actions = [:]
+    jobs = [:]
+  }
+
+  /// Draws the duration of an action. Returns nil for one that is complete at once.
+  mutating func duration(
+    of action: HostAction, on disk: borrowing Disk,
+    in configuration: borrowing Cluster.Configuration
+  ) -> Micros? {
+    switch action {
+    case .write, .rewrite: return disk.timeToWrite(after: 0)
+    case .work(_, let delay):
+      return disk.timeToWrite(after: Micros(delay) + (sample(configuration.saveTime) ?? 0))
+    // Up to the time of two signatures.
+    case .checkInBackground(let frames):
+      let work = Stranger.timeToCheck(frames, at: configuration.costs)
+      return sample(.uniform(low: 0, high: 150)).map { $0 + work }
+    case .query: return sample(configuration.queryTime)
+    case .ask(.execute(let execution)):
+      let commands = execution.requests.reduce(0) { $0 + $1.commands.count }
+      let work = configuration.commandTime * UInt64(commands)
+      return sample(configuration.executionTime).map { $0 + work }
+    case .solve: return sample(configuration.solverTime)
+    // A block is delayed even if its requests were checked before: an immediate response would test
+    // less.
+    case .ask(.offer), .ask(.validate): return sample(configuration.validationTime)
+    default: return nil
+    }
+  }
+
+  private mutating func sample(_ time: Distribution?) -> Micros? {
+    time.map { Micros(draw.sample($0)) }
+  }
+}

@@ -1,0 +1,308 @@
+import Witan
+import WitanEvents
+
+/// Checks each step of the correct machines while it happens: against the specification, and
+/// against the rules of this folder. These checks need more than the observations that an `Oracle`
+/// gets. A broken rule becomes such an observation.
+///
+/// Most checks apply only to *traced* machines, whose hosts record their steps.
+struct StepChecker: Sendable {
+  /// What is known about one machine.
+  private struct Record: Sendable {
+    /// Nil unless the machine is traced.
+    var journal: JournalWatch?
+    var timeouts = TimeoutRules()
+    var transfers = TransferRules()
+    var replies = ReplyRules()
+  }
+
+  /// Checking all messages of a flood would take too long, and they repeat themselves.
+  private static let judgedLimit = 1_500
+
+  private let genesis: Genesis
+  private let scheme: SignatureScheme
+  private var records: [Record] = []
+  /// Nil unless the hosts are checked against the specification.
+  private var conformance: Conformance?
+  private var disclosures: DisclosureRules
+  private var clocks: ClockRule
+  /// The number of adversaries' messages that were checked against the `MessageRules`.
+  private var judged = 0
+
+  init(_ genesis: Genesis, scheme: SignatureScheme) {
+    self.genesis = genesis
+    self.scheme = scheme
+    disclosures = DisclosureRules(genesis)
+    clocks = ClockRule(genesis)
+  }
+
+  // MARK: The machines
+
+  var isTracing: Bool { conformance != nil }
+
+  mutating func addMachine(with clock: LocalClock) {
+    records.append(Record())
+    clocks.add(clock)
+  }
+
+  /// Traces all correct machines from now on.
+  mutating func trace(_ machines: inout Machines, on fabric: borrowing Fabric) {
+    conformance = Conformance(genesis, members: fabric.homes.count)
+    for index in machines.indices {
+      let journal = machines[index].disk.journal
+      records[index].journal = JournalWatch(journal)
+      for case .leftView(let change) in journal { conformance?.assume(change) }
+      machines[index].host.engine.isTraced = true
+    }
+    for index in fabric.byzantine.faulty { exempt(&machines[index]) }
+  }
+
+  /// The statements of this machine need no justification any more.
+  mutating func exempt(_ machine: inout Machine) {
+    conformance?.model.facts.isCorrect[Int(machine.id.rawValue)] = false
+    records[machine.index].journal = nil
+    machine.host.engine.isTraced = false
+  }
+
+  mutating func recordRestart(of machine: inout Machine, hasJournal: Bool) {
+    records[machine.index].timeouts = TimeoutRules()
+    if !hasJournal { records[machine.index].replies = ReplyRules() }
+    guard records[machine.index].journal != nil else { return }
+    records[machine.index].journal = JournalWatch()
+    machine.host.engine.isTraced = true
+  }
+
+  mutating func recordCopy(ofJournal original: UInt32, as copy: UInt32, of member: ReplicaID) {
+    conformance?.copy(journal: original, as: copy, of: Int(member.rawValue))
+  }
+
+  mutating func record(_ clock: LocalClock, of machine: Int, at now: Micros) {
+    clocks.set(clock, of: machine, at: now)
+  }
+
+  mutating func record(_ governance: Governance, before block: SequenceNumber) {
+    disclosures.record(governance, before: block)
+  }
+
+  /// Whether the members that a machine knows exceed the fault bound. A machine that is epochs
+  /// behind may know only members that have left and misuse their keys.
+  private func exceedsFaultBound(at machine: inout Machine, on fabric: inout Fabric) -> Bool {
+    machine.host.engine.replica.currentMembers.hasCorrectMember(
+      fabric.byzantine.faulty.map { fabric.names[$0] })
+  }
+
+  // MARK: Time
+
+  mutating func recordSuspicion(at machine: Int) { records[machine].timeouts.suspicions += 1 }
+
+  mutating func recordStart(
+    of action: HostAction, asTask task: UInt32, at machine: Int, _ uptime: Micros
+  ) {
+    switch action {
+    case .write, .checkInBackground: records[machine].timeouts.begin(task: task, at: uptime)
+    default: break
+    }
+  }
+
+  mutating func recordEnd(ofTask task: UInt32, at machine: Int, _ uptime: Micros) {
+    records[machine].timeouts.end(task: task, at: uptime)
+  }
+
+  /// Records how long the answers to a machine's probes have waited for their check.
+  private mutating func recordWaits(
+    of frames: [Unchecked], at machine: inout Machine, on fabric: inout Fabric
+  ) {
+    for unchecked in frames where unchecked.frame.dropFirst().first == StatementKind.status.rawValue
+    {
+      guard case .replica(let peer) = unchecked.source,
+        !fabric.homes(of: peer).contains(where: fabric.byzantine.intercepted.contains),
+        case .status(let status)? = try? Message(decoding: unchecked.frame),
+        status.body.probe.isAnswer
+      else { continue }
+      let roundTrip = machine.clock.monotonic(at: fabric.now) - status.body.probe.sentAt
+      records[machine.index].timeouts.add(roundTripUntilCheck: roundTrip)
+    }
+  }
+
+  func checkTime(of header: BlockHeader, at machine: inout Machine, on fabric: inout Fabric) {
+    guard !clocks.allows(header.timestamp, within: machine.host.clockTolerance, at: fabric.now)
+    else { return }
+    fabric.report("it validates a block from the future", kind: .invalid, at: machine.index)
+  }
+
+  /// Checks what is true whenever a machine has no task. The report of a failed view waits for the
+  /// journal, and so does the revision of the mempool when a view begins.
+  func checkAfterAlarm(_ machine: inout Machine, on fabric: inout Fabric) {
+    guard machine.tasks.isEmpty else { return }
+    let fault = records[machine.index].timeouts.fault(of: machine.host.engine.replica)
+    fabric.report(fault, kind: .timeout, at: machine.index)
+
+    // A request that fits into no block would hold up all that follow it. Limits change only with
+    // the epoch.
+    guard machine.host.engine.replica.epoch > 0, machine.host.engine.replica.phase == .active else {
+      return
+    }
+    let limit = max(
+      machine.host.engine.replica.parameters.requestByteLimit,
+      machine.host.governance.parameters.requestByteLimit)
+    if machine.host.oldestWaitingRequests(64).contains(where: { $0.footprint > limit }) {
+      fabric.report("a waiting request exceeds the limit of \(limit) bytes", at: machine.index)
+    }
+  }
+
+  // MARK: What arrives
+
+  mutating func checkArrival(of packet: UInt32, at machine: inout Machine, on fabric: inout Fabric)
+  {
+    let sender = fabric.packets[packet].sender
+    guard sender < fabric.names.count else { return }
+    let content = fabric.packets.content(at: packet)
+    let isHonest = !fabric.byzantine.intercepted.contains(sender)
+    if case .message(.status(let status)) = content, status.body.probe.isAnswer,
+      isHonest || !fabric.byzantine.faulty.contains(sender)
+        || exceedsFaultBound(at: &machine, on: &fabric)
+    {
+      let roundTrip = machine.clock.monotonic(at: fabric.now) - status.body.probe.sentAt
+      records[machine.index].timeouts.add(roundTrip: roundTrip)
+    }
+    guard !isHonest, judged < Self.judgedLimit else { return }
+    let name = fabric.names[sender]
+    if case .message(let message) = content {
+      // Most are the sender's own votes.
+      guard !message.isVote || message.signed?.signer != name || fabric.events.isMultiple(of: 4)
+      else { return }
+      judged += 1
+    }
+    let forgery = forgery(in: content, from: name, acceptedBy: machine.host)
+    fabric.report(
+      forgery.map { "it accepts from \(name) \($0)" }, kind: .forgery, at: machine.index)
+  }
+
+  /// Describes a packet that a host's verifier accepts, although it breaks a rule.
+  private func forgery(in content: Packet.Content, from sender: ReplicaID, acceptedBy host: Host)
+    -> String?
+  {
+    let verifier = host.engine.replica.verifier
+    switch content {
+    case .message(let message):
+      guard (try? verifier.verify(message, from: sender)) != nil else { return nil }
+      let rules = MessageRules(message, from: sender, to: host, in: genesis, scheme: scheme)
+      return rules.broken.map { "a \(message.kind?.name ?? "request") against the rule that \($0)" }
+    case .request(let request) where !request.isSigned(chain: genesis.digest, scheme: scheme):
+      return (try? verifier.verify(request)).map { _ in "a request that its client hasn't signed" }
+    case .query(let query) where !query.isSigned(chain: genesis.digest, scheme: scheme):
+      return (try? verifier.verify(query)).map { _ in "a query that its client hasn't signed" }
+    default: return nil
+    }
+  }
+
+  // MARK: What leaves
+
+  mutating func check(
+    _ reply: Reply, over connections: [UInt64], at machine: inout Machine, on fabric: inout Fabric
+  ) {
+    let index = machine.index
+    if machine.isHonest {
+      var fault = records[index].replies.fault(
+        of: reply, afterExecuting: machine.host.engine.replica.executed)
+      if fault == nil, !connections.isEmpty, machine.host.engine.isTraced {
+        fault = records[index].replies.faultOfProbe(answeredBy: reply, at: fabric.now)
+      }
+      fabric.report(fault, at: index)
+    }
+    records[index].replies.record(reply, at: fabric.now)
+  }
+
+  /// Checks the steps that have become durable, and then what an action lets out.
+  mutating func check(
+    _ action: borrowing HostAction, at machine: inout Machine, on fabric: inout Fabric
+  ) {
+    checkSteps(of: &machine, on: &fabric)
+    let member = Int(machine.id.rawValue)
+    var own = OwnStatements(id: machine.id)
+    own.add(action, of: &machine.host)
+    switch copy action {
+    case .write(let written): checkWrite(written, isWhole: false, at: &machine, on: &fabric)
+    case .rewrite(let written): checkWrite(written, isWhole: true, at: &machine, on: &fabric)
+    case .send(let message, let receiver?):
+      let fault = disclosures.fault(of: message, to: receiver, by: machine.host)
+      fabric.report(fault, kind: .disclosure, at: machine.index)
+    case .check(let frame): recordWaits(of: [frame], at: &machine, on: &fabric)
+    case .checkInBackground(let frames): recordWaits(of: frames, at: &machine, on: &fabric)
+    case .ask(.execute(let execution)):
+      // A decision is a fact about the network, and no state of the member. So it counts before it
+      // is durable.
+      for case .record(.decided(let proof)) in machine.disk.steps
+      where proof.sequence == execution.sequence {
+        conformance?.record(.record(.decided(proof)), of: member)
+      }
+      conformance?.execute(execution.header, by: member)
+      reportDeviation("executes block \(execution.sequence)", at: &machine, on: &fabric)
+    default: break
+    }
+    for statement in own.all(among: { conformance?.members(of: $0) }) {
+      if [.prePrepare, .prepare, .status].contains(statement.kind) {
+        checkEarly(statement, at: &machine, on: &fabric)
+      }
+      conformance?.send(statement, of: member)
+      reportDeviation("lets out its \(statement.words)", at: &machine, on: &fabric)
+    }
+  }
+
+  /// A prepare or status may overtake locks and decisions that aren't durable yet: its rules read
+  /// nothing that those change.
+  private mutating func checkEarly(
+    _ statement: Statement, at machine: inout Machine, on fabric: inout Fabric
+  ) {
+    for step in machine.disk.steps {
+      if case .record(let record) = step, record.sequence == nil { return }
+      guard case .message(let message, _) = step, message.signed?.statement == statement else {
+        continue
+      }
+      conformance?.record(step, of: Int(machine.id.rawValue))
+      return reportDeviation(step.words, at: &machine, on: &fabric)
+    }
+  }
+
+  /// Checks the steps that have become durable.
+  mutating func checkSteps(of machine: inout Machine, on fabric: inout Fabric) {
+    if !machine.host.engine.outputs.isEmpty {
+      machine.disk.steps += exchange(&machine.host.engine.outputs, with: [])
+    }
+    guard let steps = machine.disk.takeDurableSteps() else { return }
+    let index = machine.index
+    let member = Int(machine.id.rawValue)
+    conformance?.use(journal: machine.disk.number, by: member)
+    for step in steps {
+      conformance?.record(step, of: member)
+      reportDeviation(step.words, at: &machine, on: &fabric)
+      let fault = records[index].transfers.fault(
+        of: step, at: &machine, among: fabric.names.count, in: genesis)
+      fabric.report(fault, at: index)
+      fabric.report(disclosures.faultOfFeed(step, by: machine.host), kind: .disclosure, at: index)
+    }
+  }
+
+  private mutating func checkWrite(
+    _ written: [Journal.Record], isWhole: Bool, at machine: inout Machine, on fabric: inout Fabric
+  ) {
+    let replied = records[machine.index].replies.repliedUpTo
+    let faults = records[machine.index].journal?.faults(
+      ofWriting: written, isWhole: isWhole, by: &machine.host, repliedUpTo: replied)
+    for fault in faults ?? [] { fabric.report(fault, at: machine.index) }
+  }
+
+  /// Reports the rule of the specification that the last step broke, if any. Later steps of the
+  /// machine would only repeat the finding.
+  private mutating func reportDeviation(
+    _ step: @autoclosure () -> String, at machine: inout Machine, on fabric: inout Fabric
+  ) {
+    guard let rule = conformance?.broken.take(), machine.host.engine.isTraced else { return }
+    // A replica infers this quorum from f + 1 members, which is sound only within the fault bound.
+    if rule != "leave.after-quorum" || !exceedsFaultBound(at: &machine, on: &fabric) {
+      let detail = "\(machine.id) breaks the rule \(rule): it \(step())"
+      fabric.report(detail, kind: .conformance, at: machine.index)
+    }
+    exempt(&machine)
+  }
+}
