@@ -218,7 +218,7 @@ class Gateway(unittest.TestCase):
             const open = witan.range('releases'), hide = key => key.with(0, key[0] | 0x80)
             const attempts = [open, { ...open, start: hide(open.start), end: hide(open.end) }, { ...open, end: Uint8Array.of(255) }]
             return Promise.all(attempts.map(range => client.read(range).then(found => found.rows.length, error => error.name)))"""),
-            [0, "Unanswered", "Unanswered"])
+            ["Unproved", "Unanswered", "Unanswered"])
         self.assertIn("claim", json.dumps(json.loads(post(f"{self.gateway}/schema", None)[1])))
         for path, body, status in [("/metrics", None, 404), ("/", b"", 404), ("/requests", b"junk", 400), ("/rows", b"junk", 400), ("/rows?since=x", b"", 400)]:
             self.assertEqual(post(self.gateway + path, body)[0], status, path)
