@@ -7,7 +7,7 @@ extension RollupRun {
   /// Records each link once, and the validators that are offline at the beginning.
   mutating func recordMesh() {
     for node in keys.indices {
-      for link in mesh.rows[node] where link.end > node {
+      for link in network.mesh.rows[node] where link.end > node {
         record(.meshLink, at: 0, actor: node, subject: Int(link.end), value: UInt64(link.delay))
       }
       if !population.isOnline[node] { record(.nodeOffline, at: 0, subject: node) }
@@ -33,19 +33,16 @@ extension RollupRun {
     metrics.available.sum += there
     metrics.available.least = min(metrics.available.least, there)
     metrics.available.most = max(metrics.available.most, there)
-    let isDivided = divide(at: start)
-    guard scenario.p2p else { return }
-    if isDivided || !changes.isEmpty || slot == 0 {
-      for (node, link) in mesh.repair(among: population.isOnline, sides: sides) {
-        record(.meshLink, at: start, actor: node, subject: Int(link.end), value: UInt64(link.delay))
-      }
-      ways = mesh.among(population.isOnline, sides: sides)
+    for (node, side) in network.divide(at: start) {
+      record(.sideTaken, at: start, subject: node, value: side, slot: slot)
     }
-    let parts = ways.parts(population.isOnline)
-    if parts.count != partsBefore {
+    guard scenario.p2p else { return }
+    for (node, link) in network.repair(among: population.isOnline) {
+      record(.meshLink, at: start, actor: node, subject: Int(link.end), value: UInt64(link.delay))
+    }
+    if let parts = network.changedParts(among: population.isOnline) {
       record(
         .partitionChanged, at: start, value: UInt64(parts.largest), count: parts.count, slot: slot)
-      partsBefore = parts.count
     }
   }
 
@@ -71,36 +68,6 @@ extension RollupRun {
     // A round trip for the data, and the execution of the effects.
     let transactions = contracts.block(number)?.header.transactions ?? 0
     return .milliseconds(50) + scenario.application * UInt64(transactions)
-  }
-
-  /// Updates the sides of the active partitions; returns whether they changed.
-  private mutating func divide(at start: Micros) -> Bool {
-    let present = scenario.partitions.enumerated().filter { $1.from <= start && start < $1.until }
-    guard !present.isEmpty || !sides.isEmpty else { return false }
-    let before = sides
-    sides = []
-    if !present.isEmpty {
-      let dice = dice.dividing
-      sides = keys.indices.map { node in
-        present.reduce(UInt64(0)) { bits, partition in
-          let word = dice.narrowed(to: UInt64(partition.offset)).word(UInt64(node))
-          return bits << 1 | (word < UInt64(share: partition.element.share) ? 1 : 0)
-        }
-      }
-    }
-    guard sides != before else { return false }
-    for node in keys.indices {
-      let old = before.isEmpty ? 0 : before[node]
-      let new = sides.isEmpty ? 0 : sides[node]
-      if old != new { record(.sideTaken, at: start, subject: node, value: new, slot: slot) }
-    }
-    return true
-  }
-
-  /// The nodes that can receive messages from a node without gossip.
-  func audience(of node: Int) -> [Bool] {
-    guard !sides.isEmpty else { return population.isOnline }
-    return population.isOnline.indices.map { population.isOnline[$0] && sides[$0] == sides[node] }
   }
 
   /// Once per epoch, the owner slashes all validators that were seen to equivocate.

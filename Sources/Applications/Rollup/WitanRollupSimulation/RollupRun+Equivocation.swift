@@ -16,17 +16,16 @@ extension RollupRun {
     other.header.stateRoot = SHA256.hash(one.header.stateRoot.bytes)
     metrics.equivocations += 1
     let blocks = [one, other]
-    let neighbours = Array(ways.rows[proposer])
+    let neighbours = Array(network.working.rows[proposer])
     let deliveries = [0, 1].map { half in
       let block = blocks[half]
       let some = neighbours.indices.filter { $0 % 2 == half }.map { neighbours[$0] }
       record(
         .blockProposed, at: block.time, actor: proposer, value: UInt64(block.header.transactions),
         detail: 2, slot: slot)
-      spread(
-        from: proposer, to: some, tenths: 10)
+      spread(from: proposer, to: some, tenths: 10)
       recordLosses(at: block.time, slot, of: 0)
-      return propagation.deliveries
+      return network.propagation.deliveries
     }
     var doubts = [Micros](repeating: Micros(.max), count: keys.count)
     var firsts = deliveries

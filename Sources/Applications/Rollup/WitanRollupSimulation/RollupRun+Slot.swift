@@ -30,10 +30,10 @@ extension RollupRun {
       detail: isWrong ? 1 : 0, slot: slot)
     spread(from: proposer, tenths: 10)
     recordLosses(at: block.time, slot, of: 0)
-    propagation.record(
+    network.propagation.record(
       like: Event(.blockReceived, at: block.time, slot: slot.short, actor: NodeID(proposer)),
       into: &sorter)
-    let votes = attest(slot, block, by: proposer, propagation.deliveries)
+    let votes = attest(slot, block, by: proposer, network.propagation.deliveries)
     submit(slot, block, by: proposer, votes)
     return true
   }
@@ -92,26 +92,12 @@ extension RollupRun {
 
   /// Spreads a message over the mesh.
   mutating func spread(from node: Int, to some: [Mesh.Link]? = nil, tenths: UInt32) {
-    if scenario.p2p {
-      propagation.spread(from: node, to: some, over: ways, tenths: tenths, losing: &losses)
-    } else {
-      let pairs = dice.making.narrowed(to: .max)
-      let latency = scenario.latency
-      let floor = scenario.latencyFloor.rawValue
-      let listeners = audience(of: node)
-      propagation.send(from: node, to: listeners, losing: &losses) { other in
-        let low = min(node, other)
-        let high = max(node, other)
-        let word = pairs.narrowed(to: UInt64(low)).word(UInt64(high))
-        let span = max(floor, latency.sample(word), 1)
-        return UInt32(clamping: span / 10 * UInt64(tenths))
-      }
-    }
-    metrics.lostMessages += propagation.lost.count
+    network.spread(from: node, to: some, among: population.isOnline, tenths: tenths)
+    metrics.lostMessages += network.propagation.lost.count
   }
 
   mutating func recordLosses(at time: Micros, _ slot: SlotNumber, of message: UInt8) {
-    for loss in propagation.lost {
+    for loss in network.propagation.lost {
       record(
         .messageDropped, at: time + Micros(UInt64(loss.at)), actor: Int(loss.from),
         subject: Int(loss.to), detail: message, slot: slot)
@@ -139,7 +125,7 @@ extension RollupRun {
     if pool.isFed {
       spread(from: proposer, tenths: 7)
       transactions = pool.take(room, knownTo: proposer, by: begin) {
-        propagation.deliveries[Int($0)].arrival
+        network.propagation.deliveries[Int($0)].arrival
       }
       count = transactions.count
       if count == room { metrics.fullBlocks += 1 }
@@ -248,10 +234,10 @@ extension RollupRun {
     metrics.attestations += 1
     spread(from: node, tenths: 7)
     recordLosses(at: time, slot, of: 1)
-    propagation.record(
+    network.propagation.record(
       like: Event(.attestationReceived, at: time, slot: slot.short, actor: NodeID(node)),
       into: &sorter)
-    let reach = propagation.deliveries[proposer]
+    let reach = network.propagation.deliveries[proposer]
     return reach.isDelivered ? time + Micros(UInt64(reach.arrival)) : nil
   }
 

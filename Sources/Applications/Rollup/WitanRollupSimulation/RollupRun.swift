@@ -24,13 +24,7 @@ public struct RollupRun: Sendable {
   let chainID: Digest
   private let nodes: [PublicKey: Int]
   var population: Population
-  var mesh: Mesh
-  /// The links between online validators on the same side of all partitions.
-  var ways: Mesh
-  /// A bit for each partition and validator; empty without partitions.
-  var sides: [UInt64] = []
-  var propagation: Propagation
-  var losses: RareEvents
+  var network: ModelledNetwork
   var l1: ModelledL1
   var sorter = EventSorter()
   var pool: TransactionPool
@@ -42,7 +36,6 @@ public struct RollupRun: Sendable {
   /// Blocks on their way to L1 or on it, by slot.
   var submissions: [SlotNumber: Submission] = [:]
   private(set) var slot: SlotNumber = 0
-  var partsBefore = 1
   /// The last pending block that a validator knew when it went offline, and the time at which a
   /// returned one has caught up.
   var knownBlocks: [BlockNumber]
@@ -79,22 +72,9 @@ public struct RollupRun: Sendable {
     let draw = Draw(seed: scenario.seed).split("rollup")
     dice = RunDice(draw)
     population = Population(scenario, draw: draw)
-    var sizes = scenario.mesh
-    // Without gossip all nodes are neighbours.
-    if !scenario.p2p {
-      sizes.degree = 0
-      sizes.low = 0
-      sizes.high = 0
-      sizes.lazy = 0
-    }
-    mesh = Mesh(
-      count: scenario.validators, sizes: sizes, isPrivate: population.isPrivate,
-      latency: scenario.latency, floor: scenario.latencyFloor.rawValue, draw: draw)
-    ways = mesh
+    network = ModelledNetwork(scenario, isPrivate: population.isPrivate, dice: dice, draw: draw)
     knownBlocks = Array(repeating: 0, count: scenario.validators)
     syncedAt = Array(repeating: 0, count: scenario.validators)
-    propagation = Propagation(count: scenario.validators)
-    losses = RareEvents(probability: scenario.loss, draw: draw.split("loss"))
     let people = RollupAccounts(scenario)
     signers = people.validators
     keys = signers.map(\.publicKey)

@@ -19,19 +19,14 @@
 /// verdict. Without that rule, a faulty member could prove a request, withhold its vote, and so
 /// depose each correct leader.
 extension Engine {
-  private static let earlyProofLimit = 256
-
   func isEndorsed(_ digest: Digest) -> Bool {
     allProofs(of: digest).isQuorum(of: replica.members, in: replica.epoch)
   }
 
   private func allProofs(of digest: Digest) -> ProofTally {
     var proofs = mempool[proofsOf: digest]
-    for member in replica.members.members {
-      for proof in earlyProofs[member.id] ?? []
-      where proof.statement.digest == digest && proof.statement.epoch == replica.epoch {
-        proofs.add(proof)
-      }
+    for proof in earlyProofs.all(for: digest, among: replica.members, in: replica.epoch) {
+      proofs.add(proof)
     }
     return proofs
   }
@@ -67,19 +62,11 @@ extension Engine {
       mempool[proofsOf: digest].add(proof)
       admitIfEndorsed(digest)
     } else if case .replica(let member) = sender ?? .replica(proof.signer) {
-      keepEarly(proof, from: member)
+      earlyProofs.add(proof, from: member, among: replica.members)
     }
     if undecidedBlocks.contains(where: { $0.requests.contains(digest) }) {
       validateEndorsedBlocks()
     }
-  }
-
-  /// A relayed proof takes the room of its sender, so that old ones can't displace their signer's
-  /// new ones.
-  mutating func keepEarly(_ proof: SignedStatement, from member: ReplicaID) {
-    guard replica.members.seat(of: member) != nil else { return }
-    let limit = max(Self.earlyProofLimit, replica.members.count)
-    earlyProofs[member] = earlyProofs[member, default: []].suffix(limit - 1) + [proof]
   }
 
   private mutating func admitIfEndorsed(_ digest: Digest) {
@@ -160,7 +147,7 @@ extension Engine {
   mutating func offerAgain() {
     let requests = mempool.oldest(.max)
     offerParameters = replica.parameters
-    earlyProofs = [:]
+    earlyProofs = EarlyProofs()
     let earlier = exchange(&mempool, with: Mempool(under: offerParameters))
     gate.byteLimit = offerParameters.queueBytes
     withdraw(requests.map(\.digest))

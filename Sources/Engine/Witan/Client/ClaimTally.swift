@@ -78,39 +78,3 @@ struct ExecutedClaims: Sendable {
     return floor
   }
 }
-
-/// The time that a client waits before it repeats a message: a multiple of the response time (RFC
-/// 6298), doubled with each repetition.
-struct ClientPacing: Sendable {
-  private let options: ClientSettings
-  private var smoothed: Micros?
-  private var deviation: Micros = 0
-  /// The number of successive requests that took longer than their time-out. Each doubles that of
-  /// the next request (Karn's algorithm). Otherwise, once the network has become slower than the
-  /// time-out, every request would be repeated and none measured. Probes and reads need no
-  /// agreement, and don't count.
-  var backoff: UInt64 = 0
-
-  init(_ options: ClientSettings) { self.options = options }
-
-  /// Records a response time. Only for messages that weren't repeated: otherwise it is unknown
-  /// which one was answered.
-  mutating func record(_ sample: Micros) {
-    guard let smoothed else {
-      self.smoothed = sample
-      deviation = sample / 2
-      return
-    }
-    let difference = max(sample, smoothed) - min(sample, smoothed)
-    deviation = (deviation * 3 + difference) / 4
-    self.smoothed = (smoothed * 7 + sample) / 8
-  }
-
-  /// The time to wait after a number of unsuccessful repetitions.
-  func wait(after repetitions: UInt64) -> Micros {
-    let base =
-      smoothed.map { max(Micros(options.minimumTimeout), $0 * 2 + deviation * 4) }
-      ?? Micros(options.timeout)
-    return min(Micros(options.maximumTimeout), base * (1 << min(repetitions, 20)))
-  }
-}

@@ -13,7 +13,7 @@ extension ClientSession {
     if let objection = objection(to: bundle.operations) {
       return effects.append(.finished(tag: bundle.tag, .notTaken(objection)))
     }
-    repetitions = 0
+    pacing.begin()
     if isNumberChecked, let confirmedAt, now - confirmedAt <= Micros(options.probeInterval) {
       sign(bundle, into: &effects)
     } else {
@@ -46,9 +46,7 @@ extension ClientSession {
     case .probing(let bundle) where bundle.tag == tag:
       finish(bundle, .notTaken(.abandoned), into: &effects)
     case .requesting(let outstanding) where outstanding.bundle.tag == tag:
-      finish(
-        outstanding.bundle, .unknown,
-        into: &effects)
+      finish(outstanding.bundle, .unknown, into: &effects)
     default: break
     }
     abandonReads(tag, into: &effects)
@@ -66,7 +64,7 @@ extension ClientSession {
       operations: bundle.operations, signer: signer, chain: light.verifier.chain)
     phase = .requesting(
       Outstanding(bundle: bundle, tally: ReplyTally(for: request, among: members, in: light.epoch)))
-    repetitions = 0
+    pacing.begin()
     sendRequest(into: &effects)
   }
 
@@ -74,10 +72,10 @@ extension ClientSession {
   mutating func sendRequest(into effects: inout [Effect]) {
     guard let request = awaited else { return }
     effects.append(.broadcast(request))
-    if repetitions == 0 { sentAt = now }
+    let wait = pacing.recordSent(isProbe: request.number == 0, heard: heard, at: now)
     let timer = Timer(purpose: .request, generation: nextGeneration())
     requestTimer = timer.generation
-    effects.append(.setTimer(timer, after: waitForAnswers()))
+    effects.append(.setTimer(timer, after: wait))
   }
 
   // MARK: Replies
@@ -117,7 +115,7 @@ extension ClientSession {
       }
       guard skipUsedNumbers() else { return }
       isNumberChecked = true
-      if repetitions == 0 { pacing.record(now - sentAt) }
+      pacing.recordAnswered(isProbe: true, at: now)
       confirmedAt = now
       sign(bundle, into: &effects)
     case .requesting(let outstanding):
@@ -209,23 +207,11 @@ extension ClientSession {
     executed.raise(to: sequence)
     confirmedAt = now
     // A reply can't be older than its request.
-    light.confirm(at: light.timeOfDay - Duration(now - sentAt))
-    if repetitions == 0 {
-      pacing.record(now - sentAt)
-      pacing.backoff = 0
-    } else if wasTooEarly {
-      pacing.backoff += 1
-    }
+    light.confirm(at: light.timeOfDay - Duration(now - pacing.sentAt))
+    pacing.recordAnswered(isProbe: false, at: now)
     switch outcome {
-    case .result(let bytes):
-      finish(
-        bundle,
-        .executed(bytes, at: sequence),
-        into: &effects)
-    case .refused:
-      finish(
-        bundle, .executedWithoutResult(at: sequence),
-        into: &effects)
+    case .result(let bytes): finish(bundle, .executed(bytes, at: sequence), into: &effects)
+    case .refused: finish(bundle, .executedWithoutResult(at: sequence), into: &effects)
     }
   }
 

@@ -75,14 +75,6 @@ package struct ClientSession: Sendable {
   var executed: ExecutedClaims
   /// The time at which a quorum last confirmed `executed`.
   var confirmedAt: Micros?
-  var repetitions: UInt64 = 0
-  /// The number of successive repetitions without an answer from a new member.
-  private var unansweredRepetitions: UInt64 = 0
-  /// The voting power that had answered at the last repetition.
-  private var heardBefore: VotingPower = 0
-  /// Whether the first time-out passed before a correct member was known to have answered.
-  private(set) var wasTooEarly = false
-  var sentAt: Micros = 0
   var isCongested = false
   /// The generation of the current request timer, or nil if it doesn't run.
   var requestTimer: UInt64?
@@ -177,12 +169,7 @@ package struct ClientSession: Sendable {
     switch timer.purpose {
     case .request:
       guard timer.generation == requestTimer else { return }
-      if repetitions == 0 { wasTooEarly = !members.quorum.includesCorrect(heard) }
-      repetitions += 1
-      // While new members answer, the network works and the other messages were lost: waiting
-      // longer wouldn't help. Each member answers for the first time only once, so that Byzantine
-      // members can't make a client send faster.
-      unansweredRepetitions = heard > heardBefore ? 0 : unansweredRepetitions + 1
+      pacing.recordTimeout(heard: heard, of: members.quorum)
       sendRequest(into: &effects)
       followEpochsIfUnconfirmed(into: &effects)
     case .read(let number):
@@ -194,20 +181,12 @@ package struct ClientSession: Sendable {
   }
 
   /// The voting power of the members that have answered the current request.
-  private var heard: VotingPower {
+  var heard: VotingPower {
     switch phase {
     case .idle: 0
     case .probing: executed.heard
     case .requesting(let outstanding): outstanding.tally.heard
     }
-  }
-
-  /// The time to wait for answers to the message that is being sent.
-  mutating func waitForAnswers() -> Micros {
-    if repetitions == 0 { unansweredRepetitions = 0 }
-    heardBefore = heard
-    if case .probing = phase { return pacing.wait(after: unansweredRepetitions) }
-    return pacing.wait(after: unansweredRepetitions + pacing.backoff)
   }
 
   mutating func nextGeneration() -> UInt64 {

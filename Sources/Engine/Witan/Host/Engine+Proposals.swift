@@ -1,32 +1,3 @@
-/// A compact proposal, until all its requests are here.
-struct IncompleteProposal: Sendable {
-  fileprivate let message: Verified<Message>
-  fileprivate let signed: SignedStatement
-  fileprivate let arrival: Micros
-  fileprivate var hasAsked = false
-  private(set) var requests: [Request?]
-  /// The places of the missing requests.
-  private(set) var missing: [Digest: Int] = [:]
-  private(set) var footprint = 0
-
-  fileprivate init(
-    _ proposal: Sealed<CompactBlock>, as message: Verified<Message>, at now: Micros
-  ) {
-    self.message = message
-    signed = proposal.signed
-    arrival = now
-    requests = Array(repeating: nil, count: proposal.body.digests.count)
-    missing.reserveCapacity(requests.count)
-    for (index, digest) in proposal.body.digests.enumerated() { missing[digest] = index }
-  }
-
-  fileprivate mutating func add(_ request: Request) {
-    guard let index = missing.removeValue(forKey: request.digest) else { return }
-    requests[index] = request
-    footprint += request.footprint
-  }
-}
-
 /// Proposals by digest. Clients send their requests to all members, so the leader needn't send them
 /// again. The replica knows only whole proposals: the engine compacts them at the leader, and
 /// completes them at the backups.
@@ -52,22 +23,11 @@ extension Engine {
   // MARK: Backups
 
   mutating func receive(_ proposal: Sealed<CompactBlock>, as message: Verified<Message>) {
+    if incomplete.complete(with: proposal) { return deliverCompleteProposals() }
+    let new = IncompleteProposals.Proposal(proposal, as: message, from: mempool)
+    if new.isSettled(under: replica.parameters) { return deliver(new) }
+    if incomplete.keep(new, for: replica, at: now.uptime) { return }
     let statement = proposal.statement
-    if let index = incomplete.firstIndex(where: { $0.signed.statement == statement }) {
-      for request in proposal.body.included { incomplete[index].add(request) }
-      return deliverCompleteProposals()
-    }
-    var new = IncompleteProposal(proposal, as: message, at: now.uptime)
-    for request in proposal.body.included { new.add(request) }
-    for digest in proposal.body.digests {
-      if let request = mempool[digest] { new.add(request) }
-    }
-    guard !isSettled(new) else { return deliver(new) }
-    if awaits(statement), incomplete.count < 2 * Proposer.depth,
-      !incomplete.contains(where: { $0.signed.statement.sequence == statement.sequence })
-    {
-      return incomplete.append(new)
-    }
     // Each member leads some later view, and must not fill the memory with its proposals. An answer
     // with all requests needs none.
     if statement.view >= replica.view, statement.sequence > replica.executed,
@@ -78,23 +38,20 @@ extension Engine {
   }
 
   mutating func completeProposals(with request: Request) {
-    for index in incomplete.indices { incomplete[index].add(request) }
+    incomplete.add(request)
     deliverCompleteProposals()
   }
 
   /// Asks the leader for the requests that haven't come in time. Returns when to look again.
   mutating func fetchMissingRequests() -> Micros? {
-    incomplete = incomplete.filter { awaits($0.signed.statement) }
+    incomplete.removeOutdated(for: replica)
     // A request that has arrived may still wait for its check.
     let longest = Micros(replica.parameters.minimumViewTimeout) / 4
     let patience = inbox.isChecking ? longest : min(longest, Self.requestPatience)
-    for index in incomplete.indices where !incomplete[index].hasAsked {
-      let proposal = incomplete[index]
-      guard now.uptime >= proposal.arrival + patience else { return proposal.arrival + patience }
-      incomplete[index].hasAsked = true
+    while let proposal = incomplete.nextOverdue(after: patience, at: now.uptime) {
       fetch(proposal.requests.indices.filter { proposal.requests[$0] == nil }, of: proposal.signed)
     }
-    return nil
+    return incomplete.firstArrival.map { $0 + patience }
   }
 
   /// If this question or its answer is lost, the replica's status brings the whole proposal.
@@ -106,25 +63,11 @@ extension Engine {
     add(.act(.send(.fetchRequests(query), to: proposal.signer)))
   }
 
-  /// Whether a proposal is for an empty slot of the present view.
-  private mutating func awaits(_ proposal: Statement) -> Bool {
-    proposal.epoch == replica.epoch && proposal.view == replica.view
-      && replica.window.contains(proposal.sequence) && !replica.window[proposal.sequence].isDecided
-      && (replica.phase != .active || replica.window[proposal.sequence].proposedAt == nil)
-  }
-
-  /// Whether a proposal is complete, or already too large to be valid.
-  private mutating func isSettled(_ proposal: IncompleteProposal) -> Bool {
-    proposal.missing.isEmpty || proposal.footprint > replica.parameters.blockByteLimit
-  }
-
   private mutating func deliverCompleteProposals() {
-    while let index = incomplete.firstIndex(where: { isSettled($0) }) {
-      deliver(incomplete.remove(at: index))
-    }
+    while let proposal = incomplete.removeSettled(under: replica.parameters) { deliver(proposal) }
   }
 
-  private mutating func deliver(_ proposal: IncompleteProposal) {
+  private mutating func deliver(_ proposal: IncompleteProposals.Proposal) {
     do throws(Rejection) {
       receive(
         try replica.verifier.completing(

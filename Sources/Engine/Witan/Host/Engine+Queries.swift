@@ -30,7 +30,9 @@ extension Engine {
     var summary: CheckpointSummary?
     switch query.mode {
     case .fast:
-      guard hasLatestState else { return refuse(query, .notServing, on: connection) }
+      guard history.allowsFastRead(at: replica) else {
+        return refuse(query, .notServing, on: connection)
+      }
     case .certified(let since), .attested(let since):
       guard let stable = replica.servableCertificate, stable.sequence >= since else {
         return refuse(query, .notYetCertified, on: connection)
@@ -48,34 +50,12 @@ extension Engine {
     let root = (summary ?? stateJobs.saved)?.applicationRoot ?? .zero
     var ticket = queries.open(entry, on: basis, reading: root)
     ticket.epoch = replica.epoch
-    if query.mode == .fast, isTraced { outputs.append(.fastRead(replica.epoch)) }
+    if query.mode == .fast { tracer.record(.fastRead(replica.epoch)) }
     guard query.mode != .fast || query.content != Governance.question else {
       return answer(
         ticket, QueryResult(try? CBOR.encode(sessions.governance.abridged), at: replica.executed))
     }
     ask(.query(ticket, query.content, under: summary))
-  }
-
-  /// Whether the executed state may answer a fast read.
-  ///
-  /// It must not be older than what this replica may have executed before a restart, because
-  /// clients may have its replies to those blocks. Nor may it be older than the stable checkpoint,
-  /// which a new member may not have fetched yet. If the epoch may have ended with it, other
-  /// members may have written since.
-  private var hasLatestState: Bool {
-    replica.executed >= max(executedBefore, doubtful.last, replica.position.low)
-      && replica.position.continues(after: replica.executed)
-  }
-
-  /// Whether the state is as recent as any that this replica has had. A locked block that a later
-  /// view has dropped was never executed.
-  var hasReachedEarlierState: Bool {
-    let next = replica.executed.next
-    guard replica.executed < doubtful.last else { return replica.executed >= executedBefore }
-    return replica.executed >= executedBefore && replica.phase == .active
-      && replica.window.contains(next)
-      && replica.window[next].proposal == nil && replica.window[next].lock?.isDecided != true
-      && !replica.window[next].isDecided
   }
 
   private mutating func refuse(_ query: Query, _ refusal: Refusal, on connection: UInt64) {

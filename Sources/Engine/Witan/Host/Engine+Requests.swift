@@ -51,29 +51,16 @@ extension Engine {
   }
 
   private func reply(refusing request: Request, because refusal: Refusal) -> ReplyBody {
-    guard !hasOutdatedSessions, refusal != .notServing else {
+    guard history.allowsRefusal(at: replica), refusal != .notServing else {
       return sessions.reply(refusing: request, because: .notServing)
     }
-    guard let last = doubtfulNumber(covering: request) else {
+    guard let last = history.doubtfulNumber(covering: request, after: replica.executed) else {
       return sessions.reply(refusing: request, because: refusal)
     }
     // A probe asks only which numbers may have been used.
     return request.number == 0
       ? ReplyBody(stale: request, after: max(last, sessions.nextNumber(of: request.client) &- 1))
       : sessions.reply(refusing: request, because: .notServing)
-  }
-
-  /// Nil unless this request, or a later one of its client, may have run before the restart.
-  private func doubtfulNumber(covering request: Request) -> UInt64? {
-    doubtful.lastNumber(of: request.client, after: replica.executed).flatMap {
-      $0 >= request.number ? $0 : nil
-    }
-  }
-
-  /// Whether the state lacks blocks that this replica has replied to, or that are certified. Such a
-  /// state can't justify a refusal: the request may have run in one of them.
-  private var hasOutdatedSessions: Bool {
-    max(replica.executed, lastApplied) < max(executedBefore, replica.position.low)
   }
 
   mutating func sendRefusals() {
@@ -89,9 +76,13 @@ extension Engine {
   mutating func decline(_ digest: Digest, reason: String, isFinal: Bool = false) {
     guard let request = mempool[digest] else { return }
     let isProposed = mempool.isProposed(digest)
-    for proof in mempool[proofsOf: digest].statements { keepEarly(proof, from: proof.signer) }
+    for proof in mempool[proofsOf: digest].statements {
+      earlyProofs.add(proof, from: proof.signer, among: replica.members)
+    }
     mempool.remove(digest)
-    guard !isProposed, !hasOutdatedSessions, doubtfulNumber(covering: request) == nil else {
+    guard !isProposed, history.allowsRefusal(at: replica),
+      history.doubtfulNumber(covering: request, after: replica.executed) == nil
+    else {
       return
     }
     reply([ReplyBody(declining: request, reason: reason, isFinal: isFinal)], at: replica.executed)
@@ -207,7 +198,7 @@ extension Engine {
   }
 
   private mutating func send(_ reply: Reply) {
-    if reply.body.outcome.isExecuted, isTraced { outputs.append(.reply(reply.statement)) }
+    if reply.body.outcome.isExecuted { tracer.record(.reply(reply.statement)) }
     if case .refused(let reason) = reply.body.outcome, reply.body.number > 0 {
       statistics.requests.refused[reason, default: 0] += 1
     }

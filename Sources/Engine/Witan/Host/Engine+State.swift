@@ -58,7 +58,7 @@ extension Engine {
       UnsavedCheckpoint(
         header: header, maps: [application, sessions.state], members: members,
         endsEpoch: members.digest != present, plannedEnd: sessions.governance.plannedEnd,
-        trace: exchange(&trace, with: [])))
+        trace: exchange(&checksums, with: [])))
     feed(.executed(header.height, isCheckpoint: true))
   }
 
@@ -69,6 +69,28 @@ extension Engine {
     add(.rebase(record.summary))
     feed(.saved(record))
     if lastAwaitedBlock > sequence { assessNeedForBlock() }
+  }
+
+  // MARK: Empty blocks
+
+  mutating func recordNewState(isCheckpoint: Bool) {
+    emptyBlocks.recordNewState(isCheckpoint: isCheckpoint, at: now.uptime)
+    replica.proposer.demand.needsBlock = false
+  }
+
+  /// The block that a change of the network, or a rejoining member, waits for. Up to there, empty
+  /// blocks fill the pipeline: one at a time would take minutes between continents.
+  private var lastAwaitedBlock: SequenceNumber {
+    max(sessions.governance.plannedEnd, replica.lastHastyBlock)
+  }
+
+  /// Called in each round, which bounds the rate of other empty blocks.
+  mutating func assessNeedForBlock() {
+    var demand = replica.proposer.demand
+    demand.needsBlock = emptyBlocks.isDue(
+      for: replica, under: sessions.governance, jobs: stateJobs, at: now)
+    demand.lastEmptyBlock = demand.needsBlock && demand.ready == 0 ? lastAwaitedBlock : 0
+    if demand != replica.proposer.demand { feed(.demand(demand)) }
   }
 
   // MARK: Transfers
@@ -95,7 +117,7 @@ extension Engine {
     // Requests that ran in the installed state needn't wait any more.
     withdraw(mempool.removeVoid { table.judge($0, at: summary.sequence.next) != .run })
     feed(.installed(summary.sequence, succeeded: true))
-    if isTraced { outputs.append(.installed(lastBlock: summary.lastBlock, summary.sequence)) }
+    tracer.record(.installed(lastBlock: summary.lastBlock, summary.sequence))
   }
 
   // MARK: Damage
@@ -123,16 +145,16 @@ extension Engine {
     let first = SessionTable(of: replica.genesis, reading: sessions.state.reader)
     replaceState(by: first, saved: nil)
     feed(.rewound)
-    if isTraced { outputs.append(.installed(lastBlock: replica.chain, 0)) }
+    tracer.record(.installed(lastBlock: replica.chain, 0))
   }
 
   private mutating func replaceState(by table: SessionTable, saved summary: CheckpointSummary?) {
     sessions = table
-    lastApplied = 0
+    history.recordReplacedState()
     admitFollowers(asOf: summary?.sequence ?? 0)
     executing = nil
     stateJobs.replaceState(by: summary)
-    trace = []
+    checksums = []
     recordNewState(isCheckpoint: true)
     for question in postponed { ask(question) }
     postponed = []

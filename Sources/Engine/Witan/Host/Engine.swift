@@ -1,5 +1,9 @@
 /// The part of a ``Host`` that doesn't depend on the application's type: the replica and its
 /// timers, the journal, and the clients' requests, sessions and queries.
+///
+/// Each part owns its state and its rules. The engine passes an event from one part to the next, and
+/// adds the resulting steps to the `Gate`. Each extension follows one kind of work: frames, requests,
+/// claims, proposals, queries, or the stored state.
 package struct Engine: Sendable {
   /// The host's next step.
   enum Step: Sendable {
@@ -15,34 +19,7 @@ package struct Engine: Sendable {
     indirect case charge(Int, to: Sender)
   }
 
-  /// A step of the replica, before the gate delays it. The simulator checks these against the
-  /// specification.
-  package enum Output: Sendable {
-    case record(Journal.Record)
-    case message(Message, to: ReplicaID?)
-    /// The first step after each start.
-    case restart
-    /// The replica has taken a position.
-    indirect case adopted(Position)
-    /// The epoch and the window after an input, if either has changed.
-    case stands(Epoch, low: SequenceNumber)
-    /// The application has executed a block.
-    indirect case executed(BlockHeader)
-    /// The application's state was replaced by that after a block, or by its first one.
-    case installed(lastBlock: Digest, SequenceNumber)
-    /// A peer has offered the state at a sequence, with a valid certificate of this epoch.
-    case offered(SequenceNumber, signedIn: Epoch)
-    case fetches(SequenceNumber)
-    /// The statement of a reply that contains a result.
-    case reply(Statement)
-    /// A fast read gets the present state.
-    case fastRead(Epoch)
-  }
-
-  /// The outputs of the start, and all later ones if a simulator traces them.
-  package var outputs: [Output] = [.restart]
-  package var isTraced = true
-  private var tracedPlace: (epoch: Epoch, low: SequenceNumber) = (0, 0)
+  package var tracer = Tracer()
   package internal(set) var replica: Replica
   var now: Moment {
     didSet {
@@ -69,32 +46,21 @@ package struct Engine: Sendable {
   var refusals: (bodies: [ReplyBody], sequence: SequenceNumber) = ([], 0)
   /// The limits of the next block.
   private var room = (count: 0, bytes: 0)
-  /// The last sequence that is known to have been executed, also before this start or before the
-  /// state was replaced. Clients may have received replies up to there.
-  var executedBefore: SequenceNumber
-  let doubtful: DoubtfulBlocks
-  /// The leader's proposals of which some requests are missing, oldest first.
-  var incomplete: [IncompleteProposal] = []
-  /// The last block that was applied to the present sessions. At a checkpoint, the replica counts
-  /// it a little later.
-  var lastApplied: SequenceNumber = 0
+  var incomplete = IncompleteProposals()
 
   // Claims.
   /// The parameters under which the waiting requests were offered.
   var offerParameters: Parameters
-  /// The latest proofs that each member has sent for requests that aren't in the mempool.
-  var earlyProofs: [ReplicaID: [SignedStatement]] = [:]
+  var earlyProofs = EarlyProofs()
   /// The proposed blocks that wait for a quorum's proofs of some requests.
   var undecidedBlocks: [(block: Block, requests: [Digest])] = []
 
   // Execution and states.
-  /// The revisions of the application that this program has.
-  var revisions: [Int] = []
+  var history: ExecutionHistory
   var executing: ExecutionPlan?
   /// The checksums of the blocks since the last checkpoint.
-  var trace: [UInt64] = []
-  /// The request with which this replica reports that it is ready for a change.
-  var readiness: Request?
+  var checksums: [UInt64] = []
+  var readiness = ReadinessReporter()
   var stateJobs: StateJobs
   var emptyBlocks = EmptyBlocks()
   /// The `.read` actions in progress, by the member that has asked for the pages.
@@ -120,17 +86,15 @@ package struct Engine: Sendable {
       JournalWriter(records, window: replica.parameters.window),
       initial: records.isEmpty ? replica.progress : Gate.Progress())
     gate.byteLimit = replica.parameters.queueBytes
-    executedBefore = recovery.lastDecided
-    doubtful = DoubtfulBlocks(in: recovery)
+    history = ExecutionHistory(in: recovery)
     stateJobs = StateJobs(saved: recovery.foundation?.summary)
-    outputs += [
-      .adopted(replica.position), .installed(lastBlock: replica.lastBlock, replica.executed),
-    ]
+    tracer.record(.adopted(replica.position))
+    tracer.record(.installed(lastBlock: replica.lastBlock, replica.executed))
     admitFollowers(asOf: replica.executed)
     self.replica.timeOfDay = now.timeOfDay
     self.replica.start(at: now.uptime, nonce: nonce, into: &effects)
     performEffects()
-    isTraced = false
+    tracer.isOn = false
     if !replica.isTrusted { add(.act(.report(.damaged))) }
   }
 
@@ -142,7 +106,7 @@ package struct Engine: Sendable {
   /// A restart takes the state back to a checkpoint, in which a removed follower may still be
   /// listed.
   mutating func admitFollowers(asOf sequence: SequenceNumber) {
-    replica.feeding.admitted = sequence >= executedBefore ? sessions.governance.followers : []
+    replica.feeding.admitted = sequence >= history.highest ? sessions.governance.followers : []
   }
 
   // MARK: Steps
@@ -189,10 +153,7 @@ package struct Engine: Sendable {
   @inline(__always)
   mutating func performEffects() {
     if !effects.list.isEmpty { drainEffects() }
-    if isTraced, tracedPlace != (replica.epoch, replica.window.low) {
-      tracedPlace = (replica.epoch, replica.window.low)
-      outputs.append(.stands(replica.epoch, low: replica.window.low))
-    }
+    tracer.record(epoch: replica.epoch, low: replica.window.low)
   }
 
   private mutating func drainEffects() {
@@ -204,14 +165,14 @@ package struct Engine: Sendable {
     case .persist(let record):
       let position = gate.journal.position
       gate.add(record)
-      if isTraced, gate.journal.position > position { outputs.append(.record(record)) }
+      if gate.journal.position > position { tracer.record(.record(record)) }
       if case .epoch = record, let missing = replica.missingSupport {
         add(.act(.report(.outdated(missing))))
       }
     case .send(let message, let receiver):
-      if isTraced { outputs.append(.message(message, to: receiver)) }
+      tracer.record(.message(message, to: receiver))
       add(.act(.send(receiver == nil ? compacted(message) : message, to: receiver)))
-    case .adopted(let position): if isTraced { outputs.append(.adopted(position)) }
+    case .adopted(let position): tracer.record(.adopted(position))
     case .report(let report): add(.act(.report(report)))
     case .ask(let question):
       if case .assemble(let count, let bytes) = question { room = (count, bytes) }
@@ -231,7 +192,7 @@ package struct Engine: Sendable {
     case .discard(let digest): if mempool.remove(digest) { withdraw([digest]) }
     case .serve(let ticket): serve(ticket)
     case .beginTransfer(let summary):
-      if isTraced { outputs.append(.fetches(summary.sequence)) }
+      tracer.record(.fetches(summary.sequence))
       stateJobs.beginTransfer(to: summary.roots)
     case .store(let pages): stateJobs.store(pages)
     case .install(let summary): add(.install(summary))
@@ -303,11 +264,11 @@ package struct Engine: Sendable {
         return receive(proposal, as: message)
       }
       feed(.message(message))
-      if isTraced, case .manifest(let manifest) = message.value,
+      if tracer.isOn, case .manifest(let manifest) = message.value,
         let offer = manifest.body.certificate,
         replica.verifier.latestEpoch >= offer.summary.epoch
       {
-        outputs.append(.offered(offer.sequence, signedIn: offer.epoch))
+        tracer.record(.offered(offer.sequence, signedIn: offer.epoch))
       }
     }
   }
@@ -320,7 +281,10 @@ package struct Engine: Sendable {
     if timer == .status || timer == .progress { assessLeader() }
     if timer == .status {
       gate.beginRound()
-      reportReadiness()
+      if let report = readiness.nextReport(of: replica, in: sessions) {
+        add(.act(.send(.request(report), to: nil)))
+        receive(report, isForwarded: true)
+      }
       repeatProofs()
       assessNeedForBlock()
     }
@@ -375,12 +339,11 @@ package struct Engine: Sendable {
     if hasReports { add(.act(.report(.executed(execution)))) }
     if let failure = result.failure { add(.act(.report(.failedMigration(failure)))) }
     for failure in result.alarmFailures { add(.act(.report(.failedAlarm(failure)))) }
-    trace.append(result.checksum)
+    checksums.append(result.checksum)
     guard let replies = checked({ plan.finish(with: result, &$0.sessions) }) else { return }
-    executedBefore = max(executedBefore, execution.sequence)
-    lastApplied = execution.sequence
+    history.recordApplied(execution.sequence)
     admitFollowers(asOf: execution.sequence)
-    if isTraced { outputs.append(.executed(execution.header)) }
+    tracer.record(.executed(execution.header))
     reply(replies, at: execution.sequence)
     recordService(of: execution, with: result)
     if !execution.waiting.isEmpty {

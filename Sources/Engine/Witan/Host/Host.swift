@@ -114,7 +114,7 @@ public struct Host: Sendable {
     engine = Engine(
       replica, sessions, recovering: records, recovery, nonce: nonce ?? now.timeOfDay.rawValue,
       at: now)
-    engine.revisions = application.revisionNumbers
+    engine.readiness.revisions = application.revisionNumbers
   }
 
   // MARK: State
@@ -294,7 +294,7 @@ public struct Host: Sendable {
     state: StateMap, block: SequenceNumber, root: Digest
   )? {
     let base = isCertified ? replica.servableCertificate?.summary : engine.stateJobs.saved
-    guard replica.isTrusted, isCertified ? base != nil : engine.hasReachedEarlierState
+    guard replica.isTrusted, isCertified ? base != nil : engine.history.isReached(by: replica)
     else { return nil }
     var state = application.state
     let root = base?.applicationRoot ?? .zero
@@ -316,7 +316,7 @@ public struct Host: Sendable {
     switch consume step {
     case .freeze(let execution):
       // The state may have been replaced since, and a vote for it as this block's would be false.
-      guard engine.lastApplied == execution.sequence else { return }
+      guard engine.history.lastApplied == execution.sequence else { return }
       guard
         let (state, members) = hosted.freeze(
           asksForMembers: execution.asksForMembers, deltaThreshold: execution.deltaThreshold)

@@ -143,71 +143,9 @@ package struct Cluster: Sendable {
     administration.isActive ? governance.parameters : configuration.parameters
   }
 
-  /// The voting power for a weight of one in the scenario. An application may scale the weights.
-  var powerOfOne: UInt64 {
-    guard let first = genesis.members.members.first else { return 1 }
-    let weight = configuration.powers.first?.rawValue ?? 1
-    return max(1, first.power.rawValue / max(1, weight))
-  }
-
-  /// A voting power as a weight of the scenario, in decimal.
-  package func weight(of power: VotingPower) -> String { power.votes(ofOne: powerOfOne) }
-
-  /// The replicas by machine, including crashed ones.
-  package var replicas: [Replica] { machines.map(\.host.engine.replica) }
-
-  package var machineCount: Int { machines.count }
-
-  /// The replica ID of a machine.
-  package func name(of machine: Int) -> ReplicaID { machines[machine].id }
-
-  package func replica(at machine: Int) -> Replica { machines[machine].host.engine.replica }
-
-  /// The last sequence number executed by all replicas.
-  package var executedByAll: SequenceNumber {
-    machines.indices.reduce(SequenceNumber(.max)) {
-      min($0, machines[$1].host.engine.replica.executed)
-    }
-  }
-
-  /// The last block that all running correct followers have executed, or nil without any.
-  package var followedByAll: SequenceNumber? {
-    fabric.followers.lazy.filter { machines[$0].isUp && machines[$0].isHonest }
-      .map { machines[$0].host.engine.replica.executed }.min()
-  }
-
-  // MARK: Observing
-
-  /// Adds something that an application's workload has seen.
-  package mutating func observe(_ event: Observation.Event, at node: Int) {
-    fabric.emit(.reports, node, event)
-  }
-
-  /// Removes and returns the new observations.
-  package mutating func takeObservations() -> [Observation] {
-    var list: [Observation] = []
-    fabric.log.take(into: &list)
-    return list
-  }
-
   /// Whether there are new observations. `mutating` only to avoid copying the cluster.
   package var hasObservations: Bool {
     mutating get { !environment.fabric.log.observations.isEmpty }
-  }
-
-  /// Records all events from now on, and those of pending observations. They are delivered in
-  /// batches among the observations: see ``Observation/batch``.
-  package mutating func record() {
-    if statistics.recorder == nil {
-      let recorder = ClusterRecorder(of: self)
-      fabric.log.start(recorder)
-    }
-    fabric.log.isRecording = true
-  }
-
-  /// Stops recording, and returns the events since the last batch.
-  package mutating func endRecord(with verdict: [Event] = []) -> [Event] {
-    environment.fabric.log.endRecord(with: verdict, at: environment.fabric.now)
   }
 
   // MARK: Clients and administrators
@@ -278,32 +216,14 @@ package struct Cluster: Sendable {
     machines[machine].corrupt(with: adversary, coalition: coalition, in: &environment)
   }
 
-  /// Gives each machine the strategy that consists of its roles, in the coalition of the first.
-  /// Unknown names are ignored. Twins need their second machines from the configuration.
+  /// Has machines play these roles, now or from their time of corruption. Unknown names are ignored.
+  /// Twins need their second machines from the configuration.
   package mutating func cast(_ roles: [AdversaryRole]) {
     for role in roles where role.corruptedAt > now { faultPlan.add(role, on: &environment.fabric) }
     let roles = roles.filter {
       $0.corruptedAt <= now && $0.trigger.chance > 0 && $0.behaviour != nil
     }
-    var done: NodeSet = []
-    for role in roles {
-      for name in role.machines where fabric.homes.indices.contains(name) && !done.contains(name) {
-        done.insert(name)
-        let rules = roles.filter { $0.machines.contains(name) }.compactMap {
-          $0.behaviour?.make($0)
-        }
-        // Both twins have the same adversary.
-        for machine in fabric.homes[name] {
-          let earlier = role.corruptedAt > 0 ? machines[machine].interceptor?.adversary : nil
-          let rules = (earlier.map { [$0] } ?? []) + rules
-          if now > 0, machines[machine].isHonest {
-            fabric.emit(.figures, machine, .misbehaved(.isCorrupted))
-          }
-          corrupt(
-            machine, with: rules.count == 1 ? rules[0] : Strategy(rules), coalition: role.coalition)
-        }
-      }
-    }
+    machines.cast(roles, in: &environment)
   }
 
   /// Has a machine sign a vote and send it to all replicas. It counts as faulty from then on.

@@ -80,7 +80,7 @@ package struct Conformance: Sendable {
 
   // MARK: Steps
 
-  mutating func record(_ step: Engine.Output, of n: Int) {
+  mutating func record(_ step: Tracer.Output, of n: Int) {
     switch step {
     case .restart: demand(.restart, n)
     case .adopted(let position): adopt(position, by: n)

@@ -6,7 +6,7 @@ extension Statement {
   }
 }
 
-extension Engine.Output {
+extension Tracer.Output {
   var words: String {
     switch self {
     case .message(let message, _): "signs a \(message.signed?.statement.words ?? "message")"

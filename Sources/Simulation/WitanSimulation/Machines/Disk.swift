@@ -60,7 +60,7 @@ package struct Disk: Sendable {
   var awaitsFirstVote = false
   /// The host's steps that aren't checked yet, and the numbers of those that are synced, that a
   /// crash has left on the disk, and that the write in progress completes.
-  var steps: [Engine.Output] = []
+  var steps: [Tracer.Output] = []
   private var stepCounts = (synced: 0, stored: 0, writing: 0)
 
   package init(_ journal: [Journal.Record] = [], _ pages: MemoryPages = MemoryPages()) {
@@ -98,7 +98,7 @@ package struct Disk: Sendable {
   }
 
   /// Removes the steps before the first record that isn't synced.
-  mutating func takeDurableSteps() -> [Engine.Output]? {
+  mutating func takeDurableSteps() -> [Tracer.Output]? {
     guard writing == nil || stepCounts.writing == 0, !steps.isEmpty else { return nil }
     let count = end(ofSteps: exchange(&stepCounts.synced, with: 0), andRecords: 0)
     guard count > 0 else { return nil }

@@ -29,7 +29,7 @@ extension Machine {
       environment.fabric.emit(.deliveries, index, .fired(timer.kind.rawValue))
     }
     handle(.alarm, in: &environment)
-    guard host.engine.isTraced, isUp else { return }
+    guard host.engine.tracer.isOn, isUp else { return }
     environment.checker.checkAfterAlarm(&self, on: &environment.fabric)
   }
 
@@ -59,7 +59,7 @@ extension Machine {
         guard left > 0 else { return crash(on: &environment.fabric) }
         actionsLeft = left - 1
       }
-      if host.engine.isTraced {
+      if host.engine.tracer.isOn {
         environment.checker.check(action, at: &self, on: &environment.fabric)
       }
       perform(consume action, in: &environment)
@@ -223,7 +223,9 @@ extension Machine {
       let hadCheckpoint = life == 0 || host.stableCheckpoint != nil
       recordEndOfJournal()
       complete(action, at: moment)
-      if host.engine.isTraced { environment.checker.checkSteps(of: &self, on: &environment.fabric) }
+      if host.engine.tracer.isOn {
+        environment.checker.checkSteps(of: &self, on: &environment.fabric)
+      }
       // A restarted machine shows its stable checkpoint once its journal is synced again.
       if !hadCheckpoint, let stable = host.stableCheckpoint {
         environment.fabric.emit(.figures, index, .report(.stable(stable)))

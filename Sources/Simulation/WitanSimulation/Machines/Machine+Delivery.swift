@@ -25,7 +25,7 @@ extension Machine {
   @inline(__always)
   private mutating func hand(_ packet: UInt32, in environment: inout Environment) {
     environment.fabric.delivered += 1
-    if host.engine.isTraced {
+    if host.engine.tracer.isOn {
       environment.checker.checkArrival(of: packet, at: &self, on: &environment.fabric)
     }
     if let connections = environment.connections {

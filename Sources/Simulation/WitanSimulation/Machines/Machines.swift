@@ -72,4 +72,29 @@ extension Machines {
       }
     }.max { $0.certificate.sequence < $1.certificate.sequence }
   }
+
+  /// Gives each machine the strategy that consists of its roles, in the coalition of the first.
+  mutating func cast(_ roles: [AdversaryRole], in environment: inout Environment) {
+    let homes = environment.fabric.homes
+    var done: NodeSet = []
+    for role in roles {
+      for name in role.machines where homes.indices.contains(name) && !done.contains(name) {
+        done.insert(name)
+        let rules = roles.filter { $0.machines.contains(name) }.compactMap {
+          $0.behaviour?.make($0)
+        }
+        // Both twins have the same adversary.
+        for machine in homes[name] {
+          let earlier = role.corruptedAt > 0 ? self[machine].interceptor?.adversary : nil
+          let rules = (earlier.map { [$0] } ?? []) + rules
+          if environment.fabric.now > 0, self[machine].isHonest {
+            environment.fabric.emit(.figures, machine, .misbehaved(.isCorrupted))
+          }
+          self[machine].corrupt(
+            with: rules.count == 1 ? rules[0] : Strategy(rules), coalition: role.coalition,
+            in: &environment)
+        }
+      }
+    }
+  }
 }

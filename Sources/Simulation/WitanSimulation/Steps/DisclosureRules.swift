@@ -21,7 +21,7 @@ struct DisclosureRules: Sendable {
   }
 
   /// A removed follower must get no later block, unless it has become a member.
-  func faultOfFeed(_ step: Engine.Output, by host: borrowing Host) -> String? {
+  func faultOfFeed(_ step: Tracer.Output, by host: borrowing Host) -> String? {
     guard case .message(.feed(let feed), let receiver?) = step,
       case .decision(let decision) = feed.body.content,
       let removal = removals[receiver], decision.sequence >= removal,

@@ -52,7 +52,7 @@ struct StepChecker: Sendable {
       let journal = machines[index].disk.journal
       records[index].journal = JournalWatch(journal)
       for case .leftView(let change) in journal { conformance?.assume(change) }
-      machines[index].host.engine.isTraced = true
+      machines[index].host.engine.tracer.isOn = true
     }
     for index in fabric.byzantine.faulty { exempt(&machines[index]) }
   }
@@ -61,7 +61,7 @@ struct StepChecker: Sendable {
   mutating func exempt(_ machine: inout Machine) {
     conformance?.model.facts.isCorrect[Int(machine.id.rawValue)] = false
     records[machine.index].journal = nil
-    machine.host.engine.isTraced = false
+    machine.host.engine.tracer.isOn = false
   }
 
   mutating func recordRestart(of machine: inout Machine, hasJournal: Bool) {
@@ -69,7 +69,7 @@ struct StepChecker: Sendable {
     if !hasJournal { records[machine.index].replies = ReplyRules() }
     guard records[machine.index].journal != nil else { return }
     records[machine.index].journal = JournalWatch()
-    machine.host.engine.isTraced = true
+    machine.host.engine.tracer.isOn = true
   }
 
   mutating func recordCopy(ofJournal original: UInt32, as copy: UInt32, of member: ReplicaID) {
@@ -205,7 +205,7 @@ struct StepChecker: Sendable {
     if machine.isHonest {
       var fault = records[index].replies.fault(
         of: reply, afterExecuting: machine.host.engine.replica.executed)
-      if fault == nil, !connections.isEmpty, machine.host.engine.isTraced {
+      if fault == nil, !connections.isEmpty, machine.host.engine.tracer.isOn {
         fault = records[index].replies.faultOfProbe(answeredBy: reply, at: fabric.now)
       }
       fabric.report(fault, at: index)
@@ -266,8 +266,8 @@ struct StepChecker: Sendable {
 
   /// Checks the steps that have become durable.
   mutating func checkSteps(of machine: inout Machine, on fabric: inout Fabric) {
-    if !machine.host.engine.outputs.isEmpty {
-      machine.disk.steps += exchange(&machine.host.engine.outputs, with: [])
+    if !machine.host.engine.tracer.outputs.isEmpty {
+      machine.disk.steps += machine.host.engine.tracer.takeOutputs()
     }
     guard let steps = machine.disk.takeDurableSteps() else { return }
     let index = machine.index
@@ -297,7 +297,7 @@ struct StepChecker: Sendable {
   private mutating func reportDeviation(
     _ step: @autoclosure () -> String, at machine: inout Machine, on fabric: inout Fabric
   ) {
-    guard let rule = conformance?.broken.take(), machine.host.engine.isTraced else { return }
+    guard let rule = conformance?.broken.take(), machine.host.engine.tracer.isOn else { return }
     // A replica infers this quorum from f + 1 members, which is sound only within the fault bound.
     if rule != "leave.after-quorum" || !exceedsFaultBound(at: &machine, on: &fabric) {
       let detail = "\(machine.id) breaks the rule \(rule): it \(step())"

@@ -13,7 +13,7 @@ struct TransferRules: Sendable {
 
   /// The rule that a step breaks, or nil.
   mutating func fault(
-    of step: Engine.Output, at machine: inout Machine, among machineCount: Int, in genesis: Genesis
+    of step: Tracer.Output, at machine: inout Machine, among machineCount: Int, in genesis: Genesis
   ) -> String? {
     switch step {
     case .restart:

@@ -48,7 +48,8 @@ extension RollupValidator {
           own.header, archive: own.header.archive, signatures: attestations(in: slot)),
       ]
     }
-    if case let calls = nextProofCalls(after: status.head), !calls.isEmpty { return calls }
+    let calls = coordinator.nextCalls(after: status.head, of: chain, prunes: !makesInvalidBlocks)
+    guard calls.isEmpty else { return calls }
     guard isSynced, let stake = status.stake,
       state.rules.needsPresence(of: stake, at: status.head, in: present),
       exchange(&presenceSlot, with: present) != present
@@ -58,85 +59,25 @@ extension RollupValidator {
 
   // MARK: Proofs
 
-  struct ProofSession: Sendable {
-    let epoch: Epoch
-    var sent: [RollupHeader] = []
-    /// The time since which the coordinator has waited for further parts.
-    var finalisedAt: Micros?
-  }
-
-  private mutating func nextProofCalls(after head: ChainHead) -> [ContractCall] {
-    parts = parts.drop { $0.block <= head.verified }
-    // The coordinators may belong to the committee that has signed the invalid block.
-    if parts.isEmpty, !makesInvalidBlocks, let invalid = chain.invalid {
-      parts = chain.verified.proof(of: chain.block(chain.verified.number.next) ?? invalid)[...]
-    }
-    guard parts.isEmpty else { return nextParts() }
-    guard session?.finalisedAt != nil, let last = session?.sent.last, last.number <= head.verified
-    else { return [] }
-    session = nil
-    return [.processProvenBlock(last.number, archive: last.archive)]
-  }
-
   /// The next transaction with parts of a proof. The host needn't follow L1 between these.
-  public mutating func nextParts() -> [ContractCall] {
-    var calls: [ContractCall] = []
-    var room = 2 * ProofPart.byteLimit
-    // L1 checks the signatures of all transactions, and its other calls wait meanwhile.
-    while calls.count < 4, let part = parts.first, calls.isEmpty || part.witness.count <= room {
-      room -= part.witness.count
-      calls.append(.verify(parts.removeFirst()))
-    }
-    return calls
-  }
+  public mutating func nextParts() -> [ContractCall] { coordinator.nextParts() }
 
   /// The coordinator's next call to its prover. It acts during its epoch and the next, and includes
   /// the blocks that earlier coordinators have left.
   public mutating func nextProverCall(at now: Micros) -> Prover.Call? {
     let present = table.epoch(at: now)
-    let unproven = chain.unproven
-    guard isSynced, let oldest = unproven.first,
+    guard isSynced, let oldest = chain.unproven.first,
       let epoch = [present.previous, present].first(where: {
         oldest.slot <= table.lastSlot(of: $0)
           && proposer(of: table.lastSlot(of: $0)) == signer.publicKey
       })
     else { return nil }
-    let end = table.lastSlot(of: epoch)
-    // Only whole epochs can be proven.
-    let excess = unproven.dropFirst(Prover.blockLimit).first.map { table.epoch(of: $0.slot) }
-    let due = unproven.prefix { $0.slot <= end && table.epoch(of: $0.slot) != excess }
-    guard let open = session, open.epoch == epoch, due.starts(with: open.sent) else {
-      session = ProofSession(epoch: epoch)
-      return .startEpoch(epoch)
-    }
-    guard parts.isEmpty else { return nil }
-    if let header = due.dropFirst(open.sent.count).first {
-      session?.sent.append(header)
-      return .addTx(epoch, header)
-    }
-    guard state.header?.slot ?? 0 >= end || now > table.end(of: end) + table.slotLength / 2 else {
-      return nil
-    }
-    session?.finalisedAt = open.finalisedAt ?? now
-    return .finalizeEpoch(epoch)
+    return coordinator.nextProverCall(for: epoch, of: chain, at: now)
   }
 
   /// Passes on the prover's answer, or nil if there was none. A wrong or overdue proof is a
   /// failure, too.
   public mutating func proverAnswered(_ answer: [ProofPart]?, at now: Micros) {
-    guard let open = session else { return }
-    // The prover may have seen an earlier or later state of L1.
-    var news = answer?.filter { $0.block > chain.verified.number }
-    if news?.first?.block ?? 0 > chain.verified.number.next { news = [] }
-    if news == [], now - (open.finalisedAt ?? now) < table.slotLength * table.slotsPerEpoch / 2 {
-      return
-    }
-    if let news, !news.isEmpty, open.finalisedAt != nil, chain.isProof(news) {
-      parts = news[...]
-      session?.finalisedAt = now
-    } else {
-      session = nil
-      proverFailures += 1
-    }
+    coordinator.receive(answer, for: chain, at: now)
   }
 }

@@ -68,7 +68,7 @@ public struct RollupValidator: Sendable {
   public internal(set) var status: L1Status?
   public internal(set) var queue = TransactionQueue()
   /// The number of times that a prover has failed. The host then uses its next one.
-  public internal(set) var proverFailures = 0
+  public var proverFailures: Int { coordinator.failures }
 
   let signer: Signer
   let startedAt: Micros
@@ -84,9 +84,7 @@ public struct RollupValidator: Sendable {
   var lastTick: Micros = 0
   var hasSynced = false
   var presenceSlot: SlotNumber?
-  var session: ProofSession?
-  /// The parts of a proof that it hasn't sent to L1 yet.
-  var parts: ArraySlice<ProofPart> = []
+  var coordinator = ProofCoordinator()
   /// Votes for slots whose committee isn't known yet.
   var early: [(frame: [UInt8], peer: ReplicaID, slot: SlotNumber)] = []
 

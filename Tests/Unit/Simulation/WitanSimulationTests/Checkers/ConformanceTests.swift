@@ -10,7 +10,7 @@ struct ConformanceTests {
   private static let lapses: [String: @Sendable (inout Engine) -> Void] = [
     "": { _ in },
     "prepare.begun": {
-      $0.outputs.append(.restart)
+      $0.tracer.record(.restart)
       $0.effects.append(.send(.prepare($0.vote(.prepare)), to: nil))
     },
     "accept.once": { $0.effects.append(.send(.prepare($0.vote(.prepare)), to: nil)) },

@@ -1,0 +1,32 @@
+/// Reports to the network that a replica is ready for the pending change, if that waits for it.
+struct ReadinessReporter: Sendable {
+  /// The revisions of the application that this program has.
+  var revisions: [Int] = []
+  private var report: Request?
+
+  /// The request to send in this round. It is repeated in some rounds, since it may be lost.
+  mutating func nextReport(of replica: Replica, in sessions: SessionTable) -> Request? {
+    guard let pending = sessions.governance.pending else {
+      report = nil
+      return nil
+    }
+    let awaited = sessions.governance.awaited.first { $0.id == replica.id }
+    guard let signer = replica.keyring.all.last(where: { $0.publicKey == awaited?.key }),
+      sessions.governance.clashingLearners.isEmpty,
+      !replica.hasLostVotes, !replica.lacksState, !replica.isBehind,
+      pending.parameters.missingSupport(ofRevision: replica.revision) == nil,
+      (revisions + [Int(replica.parameters.revision)]).contains(Int(pending.parameters.revision))
+    else { return nil }
+    let operations = [Directive.ready(pending.encodedDigest).operation]
+    if let report, report.operations.elementsEqual(operations),
+      sessions.judge(report, at: replica.executed.next) == .run
+    {
+      return replica.rounds.number.isMultiple(of: 8) ? report : nil
+    }
+    report = Request(
+      number: sessions.nextNumber(of: signer.publicKey),
+      expiry: replica.executed.advanced(by: replica.parameters.requestLifetime),
+      operations: operations, signer: signer, chain: replica.chain)
+    return report
+  }
+}
