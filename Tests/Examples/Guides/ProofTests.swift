@@ -52,6 +52,26 @@ struct ProofTests {
     }
   }
 
+  @Test func `a receipt doesn't read as a refusal to a revision that lacks its command`()
+    async throws
+  {
+    struct Earlier: ReplicatedApplication {
+      enum Command: Codable { case claim }
+      static let settings = Settings(name: "registry")
+
+      func apply(_ command: Command, in tx: inout Transaction) throws -> Registry.Reply {
+        throw Aborted.malformed
+      }
+    }
+    try await withRegistry { client in
+      let receipt = try await client.submitWithReceipt(.claim(namespace: "swift")).receipt
+      let error = #expect(throws: (any Error).self) {
+        try receipt.call(of: Earlier.self, in: client.genesis)
+      }
+      #expect("\(error as Any)".contains("its call ran"))
+    }
+  }
+
   @Test func `a receipt reveals no concurrent call`() async throws {
     try await withRegistry { client in
       try await withThrowingTaskGroup(of: Void.self) { group in

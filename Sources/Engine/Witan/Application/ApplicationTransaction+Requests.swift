@@ -30,35 +30,39 @@ extension ApplicationTransaction {
 
   /// Runs operations as one transaction, and returns their results. Changes nothing, and returns
   /// nil, if they need another request. `replyBytes` are the results of the earlier calls.
+  ///
+  /// A rollback must not depend on the exact length of a reply, or a client could learn that length
+  /// without paying with the command's effect. So a later call's room is counted in whole KiB, and a
+  /// transaction takes effect even if its results are too long to be delivered.
   private mutating func run(
     _ operations: Slice<Request.Operations>, of application: App, in block: BlockInput,
     after replyBytes: Int
   ) -> [UInt8]? {
     var results = ByteWriter()
     var count = 0
-    let room = Bounds.replyBytes - replyBytes
+    let room = (Bounds.replyBytes - replyBytes) / Meter.unitBytes * Meter.unitBytes
     do {
       try attempt { tx in
         for operation in operations {
           block.announce(operation, of: App.Command.self, from: tx.sender)
           let result = try tx.state.meter.call { try tx.run(operation, of: application) }
           if case .aborted(let error) = result { throw error }
-          results.write(result)
+          if results.count <= room { results.write(result) }
           count += 1
-          guard results.count <= room else { throw NeedsAnotherRequest() }
         }
+        if replyBytes > 0, results.count > room { throw NeedsAnotherRequest() }
       }
+      return results.bytes
+    } catch is NeedsAnotherRequest {
+      return nil
     } catch {
-      if results.count > room || unchecked != nil && error is NeedsAnotherRequest {
-        return nil
-      }
       // Only a call that had the whole budget may fail for it.
       if case Aborted.overBudget = error, replyBytes > 0 { return nil }
       results.reset()
       for _ in 0..<count { results.write(CallResult.rolledBack) }
       results.write(CallResult(error, of: App.Failure.self))
+      return results.count <= room ? results.bytes : nil
     }
-    return results.count <= room ? results.bytes : nil
   }
 
   private mutating func run(_ operation: [UInt8], of application: App) throws -> CallResult {

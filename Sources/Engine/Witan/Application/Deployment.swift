@@ -98,18 +98,13 @@ public struct Deployment: Sendable {
           "\(App.self) lacks \(lost.joined(separator: ", ")), which \(App.Former.self) has; a revision inherits nothing, so declare each again"
       )
     }
-    let formerIndexes = former.indexedTables.flatMap(\.indexes)
-    for index in own.indexedTables.flatMap(\.indexes) {
-      // A client of the other revision would find nothing in it, and could even prove that.
-      guard
-        formerIndexes.contains(where: {
-          $0.prefix == index.prefix && "\($0.fieldType)" != "\(index.fieldType)"
-        })
-      else { continue }
+    let formerKeys = former.tables.flatMap(\.keyTypes)
+    // A client of the other revision would find no row by such a key, and could even prove that.
+    for key in own.tables.flatMap(\.keyTypes)
+    where formerKeys.contains(where: { $0.prefix == key.prefix && $0.type != key.type }) {
       throw InvalidRevision(
         description:
-          "the index '\(index.name)' has another field than in \(App.Former.self); give it a new name"
-      )
+          "the \(key.owner) has another type of key than in \(App.Former.self); give it a new name")
     }
     return try [Revision(application)] + revisions(of: application.former)
   }

@@ -1,7 +1,8 @@
 /// The results of a block.
 public struct BlockOutput: Sendable {
   /// The ``CallResult``s of each request that ran. The requests after those found the block's
-  /// budget used up, and must be part of a later block.
+  /// budget used up, and must be part of a later block. A reply beyond ``Bounds/replyBytes`` is
+  /// incomplete, and its client gets ``ClientFailure/resultTooLong(at:)`` instead.
   public internal(set) var replies: [[UInt8]] = []
   /// The cost of each of them, as ``Parameters/requestBudget`` counts it.
   public internal(set) var costs: [Int] = []
@@ -86,6 +87,7 @@ extension ReplicatedApplication {
       tx.indexedTables = []
       try migrate(in: &tx)
       try tx.buildIndexes()
+      try tx.state.map.requireNoRows(outside: Self.settings.tables)
     }
     if state.totals.failedAlarms != nil { state.totals.failedAlarms?.budget = 0 }
     output.eventLists.append(events)

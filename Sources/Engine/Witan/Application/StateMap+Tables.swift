@@ -6,6 +6,24 @@ extension StateMap {
     put(ReservedKey.marker, tables.isEmpty ? [] : try CBOR.encode(names))
   }
 
+  /// Throws if there is a list, and a table beyond it has rows. Nothing would update them any more,
+  /// but clients could still read and prove them.
+  func requireNoRows(outside tables: [TableLayout]) throws {
+    var next: [UInt8]? = tables.isEmpty ? nil : []
+    while let start = next {
+      var cursor = entries(from: start)
+      guard let key = try cursor.next()?.key else { return }
+      let row = RowRange(start: key, end: key)
+      guard row.table.isEmpty || tables.contains(where: { $0.prefix == row.tablePrefix }) else {
+        throw Deployment.InvalidRevision(
+          description:
+            "'\(row.table)' has rows, but isn't among the `tables` of the settings; list it, or delete its rows in `migrate`"
+        )
+      }
+      next = Self.key(afterPrefix: row.prefix)
+    }
+  }
+
   /// Nil if the application lists no tables at all.
   func listsTable(of range: RowRange) throws -> Bool? {
     // A walk, so that other clients need no filters to follow it.

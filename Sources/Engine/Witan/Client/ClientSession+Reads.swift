@@ -249,7 +249,7 @@ extension ClientSession {
     var claim = AnswerClaim.result(answer.statement.digest, after: sequence)
     if case .refused(let refusal) = answer.body.outcome {
       reads[index].refusal = refusal
-      claim = .refused
+      claim = refusal == .forbidden ? .forbidden : .refused
     } else if case .attested(let since) = reads[index].query.mode, sequence < since {
       claim = .nothing(seat)
     }
@@ -259,6 +259,8 @@ extension ClientSession {
       members.quorum.isReached(by: power)
     {
       finish(readAt: index, .answered(bytes, at: sequence), into: &effects)
+    } else if claim == .forbidden, members.quorum.isReached(by: power) {
+      finish(readAt: index, .forbidden, into: &effects)
     } else if members.quorum.isReached(by: power) || !tally.canAgree(members.quorum) {
       finish(readAt: index, .unanswered(reads[index].refusal), into: &effects)
     } else if !hadQuorum, members.quorum.isReached(by: tally.heard) {

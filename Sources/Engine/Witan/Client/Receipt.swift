@@ -61,7 +61,7 @@ extension Receipt {
   /// Checks the receipt offline, and returns its call.
   ///
   /// If the call was refused, this throws the application's error or ``Aborted``, as the client
-  /// did. If the receipt is invalid, it throws ``LightClient/Fault``.
+  /// did. If the receipt is invalid, or `App` lacks its command, it throws ``LightClient/Fault``.
   public func call<App>(
     of _: App.Type, in genesis: Genesis, from checkpoint: TrustedCheckpoint? = nil
   ) throws -> Call<App> {
@@ -69,10 +69,14 @@ extension Receipt {
     var client = LightClient(genesis: genesis, from: checkpoint, timeOfDay: 0)
     try client.verify(self)
     let replies: [App.Reply] = try CallOutcome(results, in: sequence).values(or: App.Failure.self)
-    return Call(
-      sender: request.client,
-      commands: try request.operations.map { try CBOR.decodeStrictly(from: $0) },
-      replies: replies, block: sequence)
+    // The decoder's own error is an `Aborted`, which would say that the call was refused.
+    let commands = try? request.operations.map {
+      try CBOR.decodeStrictly(App.Command.self, from: $0)
+    }
+    guard let commands else {
+      throw LightClient.Fault.receipt("its call ran, but has a command of another revision")
+    }
+    return Call(sender: request.client, commands: commands, replies: replies, block: sequence)
   }
 
   /// Whether the request has several calls, or reads.

@@ -67,6 +67,7 @@ struct SessionModel: Sendable {
   /// Takes the reply to a request of the latest block.
   mutating func record(_ reply: [UInt8], to request: Request) {
     guard sessions[request.client]?.number == request.number else { return }
-    sessions[request.client]?.weight = 1 + reply.count / 4_096
+    // A reply that is too long isn't stored.
+    sessions[request.client]?.weight = reply.count > Bounds.replyBytes ? 1 : 1 + reply.count / 4_096
   }
 }

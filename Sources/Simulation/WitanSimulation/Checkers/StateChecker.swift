@@ -197,7 +197,7 @@ package struct StateChecker: Checker {
     let kept = results[request.client] ?? []
     if kept.count == Self.resultsKept, sequence <= kept[0].sequence { return }
     let outcome: Outcome? = kept.first { $0.request == request.digest && $0.sequence == sequence }
-      .map { .result($0.bytes) }
+      .map { $0.bytes.count <= Bounds.replyBytes ? .result($0.bytes) : .refused(.resultTooLong) }
     guard outcome != receipt.outcome else { return }
     findings.add(
       .state, at: observation, sequence,

@@ -175,17 +175,19 @@ struct StoreModel: Sendable {
       // A call that doesn't fit into a shared request ends it, and comes again.
       if isShared, hasClaims, KeyValueStore.Command(call[0])?.claims.isEmpty == false { break }
       var results: [CallResult] = []
-      var isTooLong = false
+      var succeeded = 0
+      let room = (Bounds.replyBytes - Self.size(of: all)) / Self.unitBytes * Self.unitBytes
       let error = attempt { model in
         for operation in call {
-          results.append(.success(try model.run(operation, reading: &readable)))
-          isTooLong = Self.size(of: all + results) > Bounds.replyBytes
-          if isTooLong { throw Aborted.tooLarge }
+          let reply = try model.run(operation, reading: &readable)
+          if Self.size(of: results) <= room { results.append(.success(reply)) }
+          succeeded += 1
         }
+        if !all.isEmpty, Self.size(of: results) > room { throw Aborted.overBudget }
       }
-      if isTooLong { return isShared ? all : [.aborted(.tooLarge)] }
-      if error == .aborted(.overBudget), !all.isEmpty { break }
-      all += error.map { results.map { _ in .rolledBack } + [$0] } ?? results
+      if let error { results = Array(repeating: .rolledBack, count: succeeded) + [error] }
+      if !all.isEmpty, error == .aborted(.overBudget) || Self.size(of: results) > room { break }
+      all += results
     }
     return all
   }

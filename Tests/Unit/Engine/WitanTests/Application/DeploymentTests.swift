@@ -135,14 +135,29 @@ struct DeploymentTests {
         .rolledBack, .aborted(.unwritable(table: "open")),
       ])
     #expect(
-      try notes.run([.init(id: 1, size: 40_000), .init(id: 2, size: 40_000)]) == [
-        .aborted(.tooLarge)
-      ])
-    #expect(
       try CallResult.all(in: notes.run([CBOR.encode(Notes.Command(id: 1)), [7]])) == [
         .rolledBack, .aborted(.malformed),
       ])
     #expect(notes.root == root && notes.deadline == nil)
+  }
+
+  @Test func `a full reply doesn't reveal the length of a result without its effect`() throws {
+    for padding in stride(from: 64_400, through: 65_240, by: 40) {
+      let outcomes = try [300, 900].map { size in
+        let first = try CBOR.encode(Notes.Command(id: 1, size: padding))
+        let guess = try CBOR.encode(Notes.Command(id: 2, size: size))
+        var failing = try Deployment(Notes())
+        var shared = failing
+        var atomic = failing
+        let refusal = try CallResult.all(in: failing.run([first, guess, [7]]))
+        #expect(refusal == [.rolledBack, .rolledBack, .aborted(.malformed)])
+        atomic.run([first, guess])
+        #expect(try atomic.events(after: .start) == [1, 2])
+        shared.run([Request.separateCalls, first, guess])
+        return try shared.events(after: .start)
+      }
+      #expect(outcomes[0] == outcomes[1])
+    }
   }
 
   @Test func `alarms fire once, by their time, and a bounded number in a block`() throws {

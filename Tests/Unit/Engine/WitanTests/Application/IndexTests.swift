@@ -70,6 +70,28 @@ private struct LastStock: ReplicatedApplication {
   func mayRead(_ rows: RowRange, by reader: PublicKey, in state: Snapshot) -> Bool { false }
 }
 
+private protocol TableChange: Sendable {
+  static var table: any AnyTable { get }
+}
+
+/// Replaces the declaration of the table.
+private struct ChangedStock<Change: TableChange>: ReplicatedApplication {
+  typealias Failure = Stock.Failure
+  static var settings: Settings { Settings(name: "stock", revision: 3, tables: [Change.table]) }
+  let former = Stock()
+  var deletesParts = false
+
+  func migrate(in tx: inout Transaction) throws {
+    for (id, _) in try tx[Stock.parts.all] where deletesParts {
+      try tx.set(Stock.parts[id], to: nil)
+    }
+  }
+
+  func apply(_ command: Done, in tx: inout Transaction) -> Done { Done() }
+
+  func mayRead(_ rows: RowRange, by reader: PublicKey, in state: Snapshot) -> Bool { false }
+}
+
 extension Deployment {
   private var header: BlockHeader {
     BlockHeader(height: 1, previous: .zero, proposer: 0, timestamp: 0, epoch: 0, payload: .zero)
@@ -190,17 +212,22 @@ struct IndexTests {
     #expect(try stock.run(.init(id: 0, part: long)) == .aborted(.keyTooLong(table: "parts")))
   }
 
-  @Test func `an index with another field needs another name`() {
-    struct Changed: ReplicatedApplication {
-      static let settings = Settings(
-        name: "stock", revision: 3, tables: [FirstStock.parts.indexed(by: \.weight, "shelf")])
-      let former = Stock()
-
-      func migrate(in tx: inout Transaction) {}
-      func apply(_ command: Done, in tx: inout Transaction) -> Done { Done() }
-
-      func mayRead(_ rows: RowRange, by reader: PublicKey, in state: Snapshot) -> Bool { false }
+  @Test func `a table or index with another type of key needs another name`() {
+    enum OtherField: TableChange {
+      static let table: any AnyTable = FirstStock.parts.indexed(by: \.weight, "shelf")
     }
-    #expect(throws: Deployment.InvalidRevision.self) { try Deployment(Changed()) }
+    enum OtherKey: TableChange { static let table: any AnyTable = Table<UInt64, Part>("parts") }
+    #expect(throws: Deployment.InvalidRevision.self) { try Deployment(ChangedStock<OtherField>()) }
+    #expect(throws: Deployment.InvalidRevision.self) { try Deployment(ChangedStock<OtherKey>()) }
+  }
+
+  @Test(arguments: [false, true])
+  func `a migration leaves no rows in a table that it drops`(deletes: Bool) throws {
+    enum Renamed: TableChange { static let table: any AnyTable = Table<UInt8, Part>("pieces") }
+    var stock = try Deployment(ChangedStock<Renamed>(deletesParts: deletes), revision: 2)
+    try stock.run(.init(id: 1, part: Part(shelf: "a", weight: 1)))
+    stock.upgrade(to: 3)
+    #expect(stock.revision == (deletes ? 3 : 2))
+    #expect(deletes || "\(stock.output.migrationError as Any)".contains("'parts' has rows"))
   }
 }

@@ -30,6 +30,17 @@ struct ClientReadTests {
     #expect(client.finished[1] == (doAgree ? .answered([7], at: 9) : .unanswered(nil)))
   }
 
+  @Test("A read ends when a quorum forbids its key", arguments: [false, true])
+  func forbiddenKey(isAttested: Bool) throws {
+    var client = try ClientHarness()
+    client.handle(.read(tag: 1, question: [5], isAttested ? .attested(since: 8) : .fast()))
+    let query = client.query?.query
+    client.receive(.refused(.forbidden), to: query, at: 9, from: [0, 1])
+    #expect(client.finished.isEmpty)
+    client.receive(.refused(.forbidden), to: query, at: 9, from: [2])
+    #expect(client.finished[1] == .forbidden)
+  }
+
   @Test("A fast read refuses a state before one that the session has seen", arguments: [0, 10, 11])
   func olderState(sequence: UInt64) throws {
     var client = try ClientHarness()
