@@ -64,10 +64,6 @@ struct Mempool: Sendable {
 
   func arrival(of digest: Digest) -> Micros? { indexes[digest].flatMap { entries[$0]?.arrival } }
 
-  func isAdmitted(_ digest: Digest) -> Bool {
-    indexes[digest].flatMap { entries[$0]?.validationTime } != nil
-  }
-
   func isProposed(_ digest: Digest) -> Bool {
     indexes[digest].flatMap { entries[$0]?.isProposed } ?? false
   }

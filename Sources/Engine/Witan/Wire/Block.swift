@@ -92,8 +92,6 @@ public struct Block: Equatable, Sendable, Canonical {
     a.content === b.content || (a.header == b.header && a.requests == b.requests)
   }
 
-  static let minimumSize = BlockHeader.encodedSize + 4
-
   /// Computed whenever a block is decoded, so that the header always matches the requests.
   package static func payload(of digests: some Sequence<Digest>) -> Digest {
     var hash = SHA256()

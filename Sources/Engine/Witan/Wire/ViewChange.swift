@@ -15,8 +15,6 @@ public struct ViewChangeBody: StatementBody {
     self.locks = locks
   }
 
-  static let minimumSize = 1 + 4
-
   public func encode(to writer: inout ByteWriter) {
     writer.write(stable)
     writer.write(locks)

@@ -124,12 +124,3 @@ public struct GossipControl: Hashable, Codable, Sendable {
     subscriptions.isEmpty && graft.isEmpty && prune.isEmpty && have.isEmpty && want.isEmpty
   }
 }
-
-extension GossipControl {
-  /// The approximate size in bytes.
-  package var size: Int {
-    let entries = subscriptions.count + graft.count + prune.count + have.count
-    let ids = want.count + have.reduce(0) { $0 + $1.ids.count }
-    return 16 + 16 * entries + 8 * ids
-  }
-}

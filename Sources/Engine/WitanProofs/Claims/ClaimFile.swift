@@ -20,8 +20,6 @@ package struct ClaimFile: Hashable, Sendable {
   package let signed: SignedClaim?
   /// Whether the file claims satisfiability without a witness.
   package let lacksWitness: Bool
-  /// The number of lines in the header.
-  package let lines: Int
 
   static let keywordPrefix = ":witan-"
 
@@ -41,9 +39,6 @@ package struct ClaimFile: Hashable, Sendable {
       case .claim(let fault): fault.description
       }
     }
-
-    /// The line with the error, if known.
-    package var line: Int? { if case .script(let refusal) = self { refusal.line } else { nil } }
   }
 
   /// The texts of a file's claims: one for each `check-sat`, after `push` and `pop`.
@@ -63,7 +58,6 @@ package struct ClaimFile: Hashable, Sendable {
       let blanks = bytes[..<header.end].map { $0.isBlank ? $0 : UInt8(ascii: " ") }
       script = try Script(blanks + bytes[header.end...])
     } catch { throw .script(error) }
-    lines = bytes[..<header.end].count { $0 == UInt8(ascii: "\n") }
     let claimsSat = try header.asserts() ?? (script.status == .sat)
     let witness = header["witness"].map { Array($0.utf8) }
     lacksWitness = claimsSat && witness == nil

@@ -80,8 +80,6 @@ public struct SignedClaim: Hashable, Sendable, CodableAsBytes {
     writer.write(countersignatures)
   }
 
-  static let minimumSize = 4 + 4 + 1 + 4 + 4 + 4 + 32 + 64 + 4
-
   public func encode(to writer: inout ByteWriter) {
     Self.encode(claim, author, signature, countersignatures, to: &writer)
   }

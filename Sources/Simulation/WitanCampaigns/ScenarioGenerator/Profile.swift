@@ -27,23 +27,6 @@ public enum Profile: String, CaseIterable, Sendable {
   /// Whether its scenarios have more Byzantine replicas than the fault bound.
   public var exceedsFaultBound: Bool { self == .canary || self == .forks }
 
-  /// A description for the command line.
-  public var sentence: String {
-    switch self {
-    case .default: "All kinds of faults."
-    case .byzantine: "Byzantine replicas, up to the fault bound."
-    case .strategies: "Byzantine replicas with random strategies, and work that takes time."
-    case .operations: "Changes, upgrades, bugs and operators' mistakes, on any members."
-    case .forks: "Forks by up to twice the fault bound: audits must convict the guilty."
-    case .partition: "Link failures: cuts, clogs, partitions, loss."
-    case .crash: "Machine failures: crashes between any two actions, pauses, disks, clocks."
-    case .viewchange: "Frequent leader failures."
-    case .twins: "Replicas that run twice with one key, on a partitioned network."
-    case .overload: "More requests than the cluster can process."
-    case .canary: "More Byzantine replicas than tolerated: violations must be found."
-    }
-  }
-
   /// The probability that a scenario has a feature.
   func share(of feature: Feature) -> Double {
     switch self {

@@ -42,8 +42,6 @@ extension Monitor {
 }
 
 extension Monitor.Round {
-  var json: JSON { facts.json }
-
   var facts: [Fact] {
     [
       Fact("sequence", .unsigned(sequence.rawValue), "block", "#\(sequence)", .strong),

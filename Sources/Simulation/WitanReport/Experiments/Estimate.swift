@@ -2,7 +2,6 @@ import WitanEvents
 
 /// The mean of a few runs with its 95 % confidence interval.
 package struct Estimate: Hashable, Sendable {
-  package let count: Int
   package let mean: Double
   /// The standard deviation of a single run.
   package let deviation: Double
@@ -12,7 +11,6 @@ package struct Estimate: Hashable, Sendable {
   /// Nil without values. The values must be independent.
   package init?(_ values: [Double]) {
     guard !values.isEmpty else { return nil }
-    count = values.count
     // The sum of equal values is rounded, and would have a deviation.
     let isConstant = values.allSatisfy { $0 == values[0] }
     let mean = isConstant ? values[0] : values.reduce(0, +) / Double(values.count)

@@ -57,8 +57,6 @@ public struct AdversaryContext: Sendable {
   package let hasClaims: Bool
   /// Whether the application asks clients for a deposit.
   public var needsDeposit: Bool { application == .deposits }
-  /// The application's state, after a block with a checkpoint.
-  var state: Deployment?
   /// The victims that the role names, if any.
   public internal(set) var victims: NodeSet?
   /// The last term in which it served, if it acts after its retirement.

@@ -98,12 +98,7 @@ struct Interceptor: Sendable {
     in environment: inout Environment
   ) -> Response? {
     var given = response
-    var state: Deployment?
-    if case .execute(let execution) = question, execution.isCheckpoint {
-      state = machine.host.application
-    }
     let acts = call(at: &machine, in: &environment) { adversary, context in
-      context.state = state
       given = adversary.answer(question, honestly: response, &context)
     }
     count(at: machine.index, on: &environment.fabric) { $0.record(acts) }

@@ -41,7 +41,6 @@ package struct Oracle: Sendable {
   /// A machine to inspect at once: it has just begun to replace its state, or has suspected its
   /// leader and still holds all of that leader's proposals.
   private var urgent: Int?
-  private var observations: [Observation] = []
 
   /// Creates an oracle without a cluster.
   package init(_ context: CheckerContext) {
@@ -113,15 +112,8 @@ package struct Oracle: Sendable {
 
   // MARK: Observing
 
-  /// Processes all new observations of a cluster, and inspects its replicas now and then.
-  package mutating func watch(_ cluster: inout Cluster) {
-    guard cluster.hasObservations else { return }
-    cluster.fabric.log.take(into: &observations)
-    watch(observations, in: &cluster)
-  }
-
-  /// Processes observations that the caller took from the cluster. `inout` only to avoid copying
-  /// the cluster.
+  /// Processes observations that the caller took from the cluster, and inspects its replicas now and
+  /// then. `inout` only to avoid copying the cluster.
   package mutating func watch(_ observations: [Observation], in cluster: inout Cluster) {
     recordCorruptions(in: &cluster)
     for observation in observations { observe(observation) }

@@ -6,15 +6,6 @@ package enum HostileBehaviour: String, CaseIterable, Hashable, Sendable {
   case equivocates
   /// Signs with another key, or something else.
   case signsBadly = "signs-badly"
-
-  /// A description.
-  package var sentence: String {
-    switch self {
-    case .equivocates:
-      "Sends different requests with the same number to two halves of the replicas."
-    case .signsBadly: "Sends requests with wrong signatures."
-    }
-  }
 }
 
 /// The state of a hostile client.

@@ -240,14 +240,4 @@ public struct Scenario: Hashable, Sendable {
       [" at node ", ": "].contains { story.first?.hasPrefix(kind.rawValue + $0) ?? false }
     }
   }
-
-  /// The time at which all faults have ended; nil if one never does.
-  public var calm: Micros? {
-    var calm: Micros = 0
-    for fault in faults {
-      guard let end = fault.isMomentary ? fault.begins : fault.ends else { return nil }
-      calm = max(calm, end)
-    }
-    return calm
-  }
 }

@@ -20,8 +20,6 @@ struct EventQueue: Sendable {
   private var occupied: UInt64 = 0
   private(set) var count = 0
 
-  var isEmpty: Bool { count == 0 }
-
   /// Schedules an event. Past ones are next.
   mutating func schedule(_ ticket: UInt64, at time: Micros) {
     count += 1

@@ -46,7 +46,6 @@ public struct Contracts: Sendable {
   /// The rules that the nodes of L1 run.
   public let application: L1
   public var rules: RollupRules { application.rules }
-  public var network: Network { application.network }
   public var snapshot: Snapshot { Snapshot(state) }
   /// Commits to the whole state. Zero if the state is damaged.
   public var root: Digest { (try? state.root) ?? .zero }

@@ -44,9 +44,6 @@ public struct ObservedSlot: Hashable, Sendable {
 
   init(slot: UInt32) { self.slot = slot }
 
-  /// Whether the observer knows of a block, from a peer or from L1.
-  public var hasBlock: Bool { block != nil || number != nil }
-
   mutating func record(_ attestation: ObservedMessage) {
     if authors.insert(attestation.author).inserted { attestations.append(attestation) }
   }
