@@ -251,7 +251,10 @@ extension Machine {
       response = intercept { $0.replace(response, to: question, at: &$1, in: &environment) }
     }
     if let bug, case .executed? = response {
-      host.hosted.update { try? $0.set([0xFF, 0xFF, 0xFF], to: UInt64(bug).encoded) }
+      // The bug changes the state's digest, but no result: a quota or a migration would notice a row
+      // in a table.
+      let key = [Access.private.rawValue, 0xFF]
+      host.hosted.update { try? $0.set(key, to: UInt64(bug).encoded) }
     }
     switch (question, response) {
     case (.validate(let block), .validated(_, let verdict)?):
