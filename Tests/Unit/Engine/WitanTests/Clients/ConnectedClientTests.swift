@@ -210,18 +210,20 @@ struct ConnectedClientTests {
     #expect((1...3).allSatisfy { client.completions[$0] == [.failure(.unknown)] })
   }
 
-  @Test("A certified read never returns an older state than the one before it")
-  func monotonicReads() throws {
+  @Test(
+    "A certified read never returns an older state than the one before it",
+    arguments: [Access.public, .private])
+  func monotonicReads(access: Access) throws {
     var client = try ConnectedClient { $0.checkpointInterval = 4 }
-    let read = ClientCall.read(row.range, provedAfter: 1)
     try client.cluster.execute(1...4, by: 1)
-    // r2 and r3 miss the second certificate.
-    client.cluster.delivers = { $0.to < 2 || ![.checkpoint, .manifest].contains($0.message.kind) }
+    // Only r0 gets the second certificate, so the others are a quorum for the first state.
+    client.cluster.delivers = { $0.to == 0 || ![.checkpoint, .manifest].contains($0.message.kind) }
     try client.cluster.execute(5...8, by: 1)
-    client.unreachable = [2, 3]
-    try client.handle(.call(read, tag: 1))
+    client.unreachable = [1, 2, 3]
+    try client.handle(.call(.read(row.range, provedAfter: 1), tag: 1))
     #expect(try client.outcome(of: 1).block == 8)
-    client.unreachable = [0, 1]
+    client.unreachable = [0]
+    let read = ClientCall.read(Row<Done>("other", access).range, provedAfter: 1)
     try client.handle(.call(read, tag: 2, timeout: .seconds(10)))
     #expect(throws: ClientFailure.self) { try client.outcome(of: 2) }
   }
