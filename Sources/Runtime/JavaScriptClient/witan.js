@@ -533,7 +533,10 @@ export class Client {
     Object.assign(this, { network, gateway: `${gateway}`.replace(/\/$/, ''), key, maxAge, timeout, trustingPeriod })
   }
 
-  /** Has commands executed exactly once, as one transaction. `reply` is that to the last one. Calls run in order. */
+  /**
+   * Has commands executed exactly once, as one transaction. Calls run in order. `reply` is that to the last command.
+   * If all replies together exceed 64 KiB, the call has run, but `replies` is null.
+   */
   call(...commands) {
     if (!this.key) throw new TypeError('a client needs a key for calls')
     const operations = commands.map(encode)
