@@ -66,6 +66,12 @@ for number, (place, path, code) in enumerate(found):
 maps = [*Path("Sources").rglob("module.modulemap"), *Path(".build/debug").glob("*.build/module.modulemap")]
 modules = ["-I", ".build/debug/Modules", *[word for file in maps for word in ["-Xcc", f"-fmodule-map-file={file}"]]]
 
+# Samples may also come from these packages, which the tests don't build.
+for package, module in [("Examples/Bank", "Bank"), ("Integration/UserPackages/Applications", "User"), ("Integration/UserPackages/Nodes", "Guest")]:
+    sources = [file for file in files if file.is_relative_to(Path("Tests", package)) and file.name != "Package.swift"]
+    if subprocess.run(["swiftc", "-typecheck", "-wmo", "-swift-version", "6", "-suppress-warnings", "-module-name", module, *modules, *sources]).returncode:
+        sys.exit(f"samples: Tests/{package} doesn't compile")
+
 # The guides promise that a misspelled policy or setting doesn't compile. The first case is the control.
 application = "import WitanProofs\n" + Path("Sources/Engine/WitanProofs/Claims/ClaimLog.swift").read_text()
 for right, wrong in [("", ""), ("claims(for", "claims(of"), ("let settings", "let setting"), ("sharesRequests:", "shareRequests:")]:

@@ -4,6 +4,6 @@ import WitanProgram
   init(owner: PublicKey) { self.init(administrator: owner) }
 
   static let hooks = ServiceHooks<Bank>(gauges: [
-    .init("bank_supply", "All money.") { $0[supply, default: 0] }
+    .init("bank_supply", "All money.") { try $0[supply, default: 0] }
   ])
 }

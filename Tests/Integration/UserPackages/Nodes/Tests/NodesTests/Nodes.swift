@@ -47,13 +47,13 @@ struct Welcome: NodeAgent {
   configuration.questions["name"] = { _ in Array("first".utf8) }
   var hooks = ServiceHooks<Guestbook>()
   hooks.gauges = [
-    .init("guestbook_bytes", "The size of the text.") { $0[Guestbook.text]?.count ?? 0 }
+    .init("guestbook_bytes", "The size of the text.") { try $0[Guestbook.text]?.count ?? 0 }
   ]
   hooks.methods = { service in
     let size = RPCMethod(
       "guestbook_getSize", "The size of the text.", returns: .count, needsToken: false
     ) { _ in
-      .count(try service.read { $0[Guestbook.text]?.count ?? 0 })
+      .count(try service.read { try $0[Guestbook.text]?.count ?? 0 })
     }
     return [size]
   }
