@@ -48,7 +48,7 @@ struct RelayedRequest {
   var callers: [(RequestRelay.Result) -> Void]
   var timers: [UInt64] = []
   private var tally: ReplyTally
-  private var lastClaim: ReplyTally.Claim?
+  private var lastContent: ReplyTally.Content?
   private var counts: [ReplicaID: Int] = [:]
 
   init(_ tally: ReplyTally, for caller: @escaping (RequestRelay.Result) -> Void) {
@@ -69,8 +69,8 @@ struct RelayedRequest {
   }
 
   mutating func add(_ reply: Verified<Reply>, among members: Membership) -> Progress {
-    guard let (claim, _) = tally.add(reply) else { return .open }
-    lastClaim = claim
+    guard let (content, _) = tally.add(reply) else { return .open }
+    lastContent = content
     guard case .replies(let replies, _) = result(lineage: []), replies.count < members.count else {
       return .complete
     }
@@ -79,7 +79,7 @@ struct RelayedRequest {
   }
 
   func result(lineage: [EpochChange]) -> RequestRelay.Result {
-    let receipt = lastClaim.flatMap { tally.receipt(for: $0, lineage: lineage) }
+    let receipt = lastContent.flatMap { tally.receipt(for: $0, lineage: lineage) }
     return receipt.map { .receipt($0) } ?? .replies(tally.replies, lineage: lineage)
   }
 }

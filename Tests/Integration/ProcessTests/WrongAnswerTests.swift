@@ -37,7 +37,7 @@ struct WrongAnswerTests {
     if isKnown { try session.light.follow(set.change) }
     session.handle(.answer(answers[0]), at: 0, into: &effects)
     let isAnswered = effects.contains {
-      if case .finished(1, .answered) = $0 { true } else { false }
+      if case .finished(1, .success) = $0 { true } else { false }
     }
     #expect(isAnswered != isKnown)
   }
@@ -75,11 +75,9 @@ struct WrongAnswerTests {
       session.handle(.read(tag: 1, question: query.content, read), at: 0, into: &effects)
       for answer in answers { session.handle(.answer(answer), at: 0, into: &effects) }
     }
-    for case .finished(_, let completion) in effects {
-      if case .executed(let bytes, _) = completion { return bytes == WrongAnswers.result }
-      if case .answered(let bytes, _) = completion {
-        return try Row<[UInt8]>.value(in: bytes) == WrongAnswers.value
-      }
+    for case .finished(_, .success(let result)) in effects {
+      if case .replies = response { return result.bytes == WrongAnswers.result }
+      return try Row<[UInt8]>.value(in: result.bytes) == WrongAnswers.value
     }
     return nil
   }

@@ -79,7 +79,6 @@ public struct ClientEngine: Sendable {
   /// The times after which a command's result would probably come too late.
   private var lastChances = Deadlines()
   private var pauses = Deadlines()
-  private var timers: [(timer: ClientSession.Timer, due: Micros)] = []
 
   /// Creates a client of the application with these settings.
   ///
@@ -124,7 +123,7 @@ public struct ClientEngine: Sendable {
     consider(deliveries.retry)
     if requests.count > 0, !isHeldBack { consider(requests.pause?.until) }
     if rows.count > 0 { consider(rows.pause?.until) }
-    for (_, due) in timers { consider(due) }
+    consider(session.alarm)
     return first
   }
 
@@ -163,7 +162,7 @@ public struct ClientEngine: Sendable {
   package mutating func catchUp(with other: LightClient, at moment: Moment) {
     now.uptime = max(now.uptime, moment.uptime)
     var effects: [ClientSession.Effect] = []
-    session.catchUp(with: other, into: &effects)
+    session.catchUp(with: other, at: now.uptime, into: &effects)
     guard !effects.isEmpty else { return }
     perform(effects)
     sendShared()
@@ -176,9 +175,7 @@ public struct ClientEngine: Sendable {
       if requests.sentTags.contains(tag) { calls[tag]?.isLate = true } else { cancel(tag) }
     }
     repeatRefusedRequest()
-    let due = timers.filter { $0.due <= now.uptime }
-    timers.removeAll { [now] in $0.due <= now.uptime }
-    for (timer, _) in due { feed(.timer(timer)) }
+    if let due = session.alarm, due <= now.uptime { feed(.alarm) }
   }
 
   /// A signed request can't be divided. Once it is too late for one of its calls, it gives way to
@@ -326,36 +323,20 @@ public struct ClientEngine: Sendable {
         actions.append(.broadcast(.request(request), except: excepted))
       case .askAll(let query): actions.append(.broadcast(.query(query), except: []))
       case .ask(let query, let replica): actions.append(.send(.query(query), to: replica))
-      case .setTimer(let timer, let span):
-        timers.removeAll { $0.timer.purpose == timer.purpose }
-        timers.append((timer, now.uptime + span))
-      case .cancelTimer(let purpose): timers.removeAll { $0.timer.purpose == purpose }
       case .enteredEpoch(let epoch, let members):
         deliveries = Deliveries()
         actions.append(.enteredEpoch(epoch, members))
       case .congested(let refusal): actions.append(.congested(refusal))
       case .report(let replica, let fault): actions.append(.ignored(replica, fault))
-      case .relieved, .receipt, .proof, .finished: break
+      case .finished: break
       }
     }
     // Last, so that a caller sees the members that its own call has revealed.
-    var receipt: Receipt?
-    var proof: RowProof?
-    for effect in effects {
-      switch effect {
-      case .receipt(_, let signed): receipt = signed
-      case .proof(let pages): proof = pages
-      case .finished(let tag, let completion): finish(tag, completion.result, receipt, proof)
-      default: break
-      }
-    }
+    for case .finished(let tag, let result) in effects { finish(tag, with: result) }
   }
 
   /// Gives each call its part of a reply or an answer.
-  private mutating func finish(
-    _ sessionTag: UInt64, _ result: ClientSession.Completion.Result, _ receipt: Receipt?,
-    _ proof: RowProof?
-  ) {
+  private mutating func finish(_ sessionTag: UInt64, with result: ClientSession.Completion) {
     let bytes = try? result.get().bytes
     var parts: [(tag: UInt64, results: ArraySlice<CallResult>)] = []
     if sessionTag == Self.requestTag {
@@ -379,8 +360,8 @@ public struct ClientEngine: Sendable {
         }
       let outcome = result.map {
         CallOutcome(
-          results, in: $0.block, isOrdered: sessionTag == Self.requestTag, receipt: receipt,
-          proof: proof)
+          results, in: $0.block, isOrdered: sessionTag == Self.requestTag, receipt: $0.receipt,
+          proof: $0.proof)
       }
       conclude(open, tag, with: outcome)
     }
@@ -391,25 +372,5 @@ extension CallResult {
   /// The answer for a range, as the answer for its first row.
   fileprivate var firstRow: CallResult {
     (try? get(or: Never.self) as RowList).map { .success($0.values.first ?? []) } ?? self
-  }
-}
-
-extension ClientSession.Completion {
-  fileprivate typealias Result = Swift.Result<
-    (bytes: [UInt8], block: SequenceNumber), ClientFailure
-  >
-
-  fileprivate var result: Result {
-    switch self {
-    case .executed(let bytes, let block), .answered(let bytes, let block): .success((bytes, block))
-    case .executedWithoutResult(let block): .failure(.resultTooLong(at: block))
-    case .declined(let reason): .failure(.declined(reason: reason))
-    case .refuted(let reason): .failure(.refuted(reason: reason))
-    case .forbidden: .failure(.forbidden)
-    case .superseded: .failure(.superseded)
-    case .unknown: .failure(.unknown)
-    case .unanswered(let refusal): .failure(.unanswered(refusal))
-    case .notTaken(let objection): .failure(.notSent(objection))
-    }
   }
 }

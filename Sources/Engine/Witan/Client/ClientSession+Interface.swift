@@ -12,7 +12,8 @@ extension ClientSession {
     case reply(Reply, provedKey: PublicKey? = nil)
     /// An answer to a query, unverified. The connection must be that of its signer.
     case answer(Answer)
-    case timer(Timer)
+    /// `alarm` is due.
+    case alarm
   }
 
   /// The consistency of a read.
@@ -43,65 +44,26 @@ extension ClientSession {
     case broadcast(Request)
     case askAll(Query)
     case ask(Query, ReplicaID)
-    /// Start a timer. Replaces an earlier one for the same purpose.
-    case setTimer(Timer, after: Micros)
-    case cancelTimer(Timer.Purpose)
-    /// Proof for others that a bundle was executed, if that was asked for. It precedes the result.
-    case receipt(tag: UInt64, Receipt)
-    /// Proof for others of a certified read. It precedes the read's result.
-    case proof(RowProof)
     /// The result of a bundle or read. Each tag ends with exactly one of these.
-    case finished(tag: UInt64, Completion)
+    indirect case finished(tag: UInt64, Completion)
     /// The network is overloaded: a correct replica has refused the request for now. It is repeated
     /// less often.
     case congested(Refusal)
-    /// The request that was refused has been executed.
-    case relieved
     /// The members have changed: connect to the new ones.
     case enteredEpoch(Epoch, Membership)
     /// A replica sent an invalid message. It was ignored.
     case report(ReplicaID, LightClient.Fault)
   }
 
-  /// Identifies a timer. There is at most one for each purpose.
-  package struct Timer: Hashable, Sendable {
-    package enum Purpose: Hashable, Sendable {
-      /// A request, or the probe before it, wasn't answered in time.
-      case request
-      /// The read with this number wasn't answered in time.
-      case read(UInt64)
-    }
+  package typealias Completion = Result<Success, ClientFailure>
 
-    package let purpose: Purpose
-    /// Distinguishes this timer from earlier ones for the same purpose, which are ignored when they
-    /// fire.
-    package let generation: UInt64
-  }
-
-  /// The result of a bundle or read.
-  package enum Completion: Hashable, Sendable {
-    /// The bundle was executed once, at this sequence. A quorum returned this result.
-    case executed([UInt8], at: SequenceNumber)
-    /// The bundle was executed once, at this sequence, but its result is too long for a reply.
-    case executedWithoutResult(at: SequenceNumber)
-    /// A quorum declined the bundle. It may still be executed until it expires.
-    case declined(reason: String)
-    /// A quorum declined the bundle, and a correct member has found a claim false or malformed.
-    case refuted(reason: String)
-    /// A quorum doesn't permit the key. A bundle may still be executed until it expires.
-    case forbidden
-    /// Another session with the same key has taken the bundle's number, or a higher one. The bundle
-    /// may have been executed before. It may even be executed later, if the key's session is
-    /// evicted before the bundle expires.
-    case superseded
-    /// It is unknown whether the bundle was executed: it expired before a quorum answered, and the
-    /// sessions of that time are gone. Or it was abandoned.
-    case unknown
-    /// The answer to a read, from the state after this sequence.
-    case answered([UInt8], at: SequenceNumber)
-    /// No replica answered the read, or all refused.
-    case unanswered(Refusal?)
-    /// Nothing was sent.
-    case notTaken(ClientFailure.Objection)
+  /// The result of a bundle that this block has executed, or the answer of the state after it.
+  package struct Success: Equatable, Sendable {
+    package let bytes: [UInt8]
+    package let block: SequenceNumber
+    /// Nil unless a bundle has asked for it.
+    package var receipt: Receipt?
+    /// Nil unless it was a certified read.
+    package var proof: RowProof?
   }
 }

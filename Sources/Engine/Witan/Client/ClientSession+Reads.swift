@@ -1,7 +1,7 @@
 /// Fast, attested and certified reads, and queries for epoch changes.
 extension ClientSession {
   /// A member's answer to a fast or attested read.
-  enum AnswerClaim: Hashable, Sendable {
+  enum AnswerContent: Hashable, Sendable {
     /// A result. The sequence is nil if it needn't agree.
     case result(Digest, after: SequenceNumber?)
     /// No valid result. Distinct for each seat, so that these never agree.
@@ -15,7 +15,7 @@ extension ClientSession {
   struct PendingRead: Sendable {
     enum Kind: Sendable {
       /// An attested read, too.
-      case fast(Agreement, ClaimTally<AnswerClaim>)
+      case fast(Agreement, MemberTally<AnswerContent>)
       case certified
       /// The session's own query, for the lineage in its answer.
       case lineage
@@ -27,7 +27,7 @@ extension ClientSession {
     var kind: Kind
     /// The latest sequence that the session had seen when a fast read began.
     var seen: SequenceNumber = 0
-    var generation: UInt64 = 0
+    var deadline: Micros = 0
     var asked: ReplicaID?
     var askedAt: Micros = 0
     /// The members that weren't asked in this round yet.
@@ -55,25 +55,25 @@ extension ClientSession {
     _ read: Read, tag: UInt64, question: [UInt8], into effects: inout [Effect]
   ) {
     if let objection = objection(toQuestion: question) {
-      effects.append(.finished(tag: tag, .notTaken(objection)))
+      effects.append(.finished(tag: tag, .failure(.notSent(objection))))
       return
     }
     switch read {
     case .fast(let agreement):
       let pending = PendingRead(
         tag: tag, query: query(.fast, question),
-        kind: .fast(agreement, ClaimTally(peers: members.count)),
+        kind: .fast(agreement, MemberTally(peers: members.count)),
         seen: max(executed.floor, light.latest?.sequence ?? 0))
       effects.append(.askAll(pending.query))
       reads.append(pending)
-      setReadTimer(at: reads.count - 1, into: &effects)
+      setDeadline(ofReadAt: reads.count - 1)
     case .attested(let since):
       let pending = PendingRead(
         tag: tag, query: query(.attested(since: since), question),
-        kind: .fast(.sameState, ClaimTally(peers: members.count)), askedAt: now)
+        kind: .fast(.sameState, MemberTally(peers: members.count)), askedAt: now)
       effects.append(.askAll(pending.query))
       reads.append(pending)
-      setReadTimer(at: reads.count - 1, into: &effects)
+      setDeadline(ofReadAt: reads.count - 1)
     case .certified(let since):
       // Never older than what was already shown: certified reads don't go back in time.
       let since = max(since, light.latest?.sequence ?? 0)
@@ -99,18 +99,14 @@ extension ClientSession {
       signer: signer, chain: light.verifier.chain)
   }
 
-  private mutating func setReadTimer(
-    at index: Int, after span: Micros? = nil, into effects: inout [Effect]
-  ) {
-    let timer = Timer(purpose: .read(reads[index].query.number), generation: nextGeneration())
-    reads[index].generation = timer.generation
+  private mutating func setDeadline(ofReadAt index: Int) {
     let rounds = reads[index].attempts / UInt64(max(1, members.count))
     // An attested answer may be long, and has no second round.
     let least = reads[index].isAttested ? Micros(options.timeout) : 0
-    effects.append(.setTimer(timer, after: span ?? max(least, pacing.wait(after: rounds))))
+    reads[index].deadline = now + max(least, pacing.wait(after: rounds))
   }
 
-  mutating func readTimerFired(at index: Int, into effects: inout [Effect]) {
+  mutating func timeOut(readAt index: Int, into effects: inout [Effect]) {
     if reads[index].isFast {
       giveUp(readAt: index, into: &effects)
       followEpochsIfUnconfirmed(into: &effects)
@@ -124,13 +120,12 @@ extension ClientSession {
     readAt index: Int, _ completion: Completion, into effects: inout [Effect]
   ) {
     let read = reads.remove(at: index)
-    effects.append(.cancelTimer(.read(read.query.number)))
     if !read.isLineage { effects.append(.finished(tag: read.tag, completion)) }
   }
 
   mutating func abandonReads(_ tag: UInt64, into effects: inout [Effect]) {
     for index in reads.indices.reversed() where reads[index].tag == tag && !reads[index].isLineage {
-      finish(readAt: index, .unanswered(reads[index].refusal), into: &effects)
+      giveUp(readAt: index, into: &effects)
     }
   }
 
@@ -165,7 +160,7 @@ extension ClientSession {
   /// state yet.
   private mutating func count(
     _ answer: Answer, readAt index: Int, _ agreement: Agreement,
-    _ tally: ClaimTally<AnswerClaim>, into effects: inout [Effect]
+    _ tally: MemberTally<AnswerContent>, into effects: inout [Effect]
   ) {
     let statement = answer.statement
     // Correct replicas add no epoch changes here, and they would have to be followed before the
@@ -186,12 +181,12 @@ extension ClientSession {
       return count(attested: answer, of: seat, readAt: index, tally, into: &effects)
     }
     let isOld = statement.sequence < reads[index].seen
-    let claim = isOld ? .nothing(seat) : claim(of: answer, by: seat, agreement)
+    let content = isOld ? .nothing(seat) : content(of: answer, by: seat, agreement)
     if case .refused(let refusal) = answer.body.outcome { reads[index].refusal = refusal }
     var tally = tally
-    let power = tally.record(claim, of: seat, members: members)
+    let power = tally.record(content, of: seat, members: members)
     reads[index].kind = .fast(agreement, tally)
-    if case .result = claim, members.quorum.isReached(by: power),
+    if case .result = content, members.quorum.isReached(by: power),
       case .result(let bytes) = answer.body.outcome
     {
       if agreement == .sameState {
@@ -200,9 +195,9 @@ extension ClientSession {
       }
       // If the answers needn't name the same block, the last one may be a faulty member's.
       let block = agreement == .sameState ? statement.sequence : executed.credible(members)
-      finish(readAt: index, .answered(bytes, at: block), into: &effects)
-    } else if claim == .forbidden, members.quorum.isReached(by: power) {
-      finish(readAt: index, .forbidden, into: &effects)
+      finish(readAt: index, .success(Success(bytes: bytes, block: block)), into: &effects)
+    } else if content == .forbidden, members.quorum.isReached(by: power) {
+      finish(readAt: index, .failure(.forbidden), into: &effects)
     } else {
       if agreement == .sameState {
         askThoseBehind(after: answer, readAt: index, heard: tally.heard, into: &effects)
@@ -240,38 +235,36 @@ extension ClientSession {
   /// Fewer than a quorum aren't enough: a faulty member and one stolen, retired key could then
   /// deceive a client that knows only an earlier epoch.
   private mutating func count(
-    attested answer: Answer, of seat: Seat, readAt index: Int, _ tally: ClaimTally<AnswerClaim>,
+    attested answer: Answer, of seat: Seat, readAt index: Int, _ tally: MemberTally<AnswerContent>,
     into effects: inout [Effect]
   ) {
     let sequence = answer.statement.sequence
     let hadQuorum = members.quorum.isReached(by: tally.heard)
     var tally = tally
-    var claim = AnswerClaim.result(answer.statement.digest, after: sequence)
+    var content = AnswerContent.result(answer.statement.digest, after: sequence)
     if case .refused(let refusal) = answer.body.outcome {
       reads[index].refusal = refusal
-      claim = refusal == .forbidden ? .forbidden : .refused
+      content = refusal == .forbidden ? .forbidden : .refused
     } else if case .attested(let since) = reads[index].query.mode, sequence < since {
-      claim = .nothing(seat)
+      content = .nothing(seat)
     }
-    let power = tally.record(claim, of: seat, members: members)
+    let power = tally.record(content, of: seat, members: members)
     reads[index].kind = .fast(.sameState, tally)
-    if case .result = claim, case .result(let bytes) = answer.body.outcome,
+    if case .result = content, case .result(let bytes) = answer.body.outcome,
       members.quorum.isReached(by: power)
     {
-      finish(readAt: index, .answered(bytes, at: sequence), into: &effects)
-    } else if claim == .forbidden, members.quorum.isReached(by: power) {
-      finish(readAt: index, .forbidden, into: &effects)
+      finish(readAt: index, .success(Success(bytes: bytes, block: sequence)), into: &effects)
+    } else if content == .forbidden, members.quorum.isReached(by: power) {
+      finish(readAt: index, .failure(.forbidden), into: &effects)
     } else if members.quorum.isReached(by: power) || !tally.canAgree(members.quorum) {
-      finish(readAt: index, .unanswered(reads[index].refusal), into: &effects)
+      giveUp(readAt: index, into: &effects)
     } else if !hadQuorum, members.quorum.isReached(by: tally.heard) {
       // The others may be silent: they get as long again.
-      setReadTimer(
-        at: index, after: max(Micros(options.minimumTimeout), now - reads[index].askedAt),
-        into: &effects)
+      reads[index].deadline = now + max(Micros(options.minimumTimeout), now - reads[index].askedAt)
     }
   }
 
-  private func claim(of answer: Answer, by seat: Seat, _ agreement: Agreement) -> AnswerClaim {
+  private func content(of answer: Answer, by seat: Seat, _ agreement: Agreement) -> AnswerContent {
     let sequence = answer.statement.sequence
     if answer.body.outcome == .refused(.forbidden) { return .forbidden }
     guard case .result = answer.body.outcome else { return .nothing(seat) }
@@ -279,9 +272,9 @@ extension ClientSession {
       answer.statement.digest, after: agreement == .sameState ? sequence : nil)
   }
 
-  /// Ends a read whose answers don't agree.
+  /// Ends a read without an answer.
   mutating func giveUp(readAt index: Int, into effects: inout [Effect]) {
-    finish(readAt: index, .unanswered(reads[index].refusal), into: &effects)
+    finish(readAt: index, .failure(.unanswered(reads[index].refusal)), into: &effects)
   }
 
   // MARK: Certified reads
@@ -291,7 +284,7 @@ extension ClientSession {
     let count = UInt64(members.count)
     let rounds = reads[index].isLineage ? 1 : options.readRounds
     guard reads[index].attempts < rounds.multipliedClamped(by: count) else {
-      finish(readAt: index, .unanswered(reads[index].refusal), into: &effects)
+      giveUp(readAt: index, into: &effects)
       return
     }
     reads[index].unasked.removeAll { [members] in members.seat(of: $0) == nil }
@@ -312,7 +305,7 @@ extension ClientSession {
     reads[index].asked = replica
     reads[index].askedAt = now
     effects.append(.ask(reads[index].query, replica))
-    setReadTimer(at: index, into: &effects)
+    setDeadline(ofReadAt: index)
   }
 
   private mutating func receiveCertified(
@@ -331,10 +324,11 @@ extension ClientSession {
         throw .tooOld(certified: state.sequence, asked: light.latest?.sequence ?? state.sequence)
       }
       executed.raise(to: answer.statement.sequence)
-      if let certification = answer.body.certification {
-        effects.append(.proof(RowProof(of: query.content, certification, lineage: light.lineage)))
+      let proof = answer.body.certification.map {
+        RowProof(of: query.content, $0, lineage: light.lineage)
       }
-      finish(readAt: index, .answered(bytes, at: answer.statement.sequence), into: &effects)
+      let result = Success(bytes: bytes, block: answer.statement.sequence, proof: proof)
+      finish(readAt: index, .success(result), into: &effects)
       if light.epoch > known { enteredEpoch(into: &effects) }
       return
     } catch { fault = error }
@@ -360,7 +354,6 @@ extension ClientSession {
   private mutating func askFurther(
     _ replica: ReplicaID, at index: Int, into effects: inout [Effect]
   ) {
-    effects.append(.cancelTimer(.read(reads[index].query.number)))
     reads[index].query = query(reads[index].query.mode, reads[index].query.content)
     ask(replica, at: index, into: &effects)
   }
@@ -407,7 +400,7 @@ extension ClientSession {
     }
     // There may be more changes. The next reply from an unknown epoch starts another query.
     followsAgainAt = now
-    finish(readAt: index, .unanswered(nil), into: &effects)
+    reads.remove(at: index)
     enteredEpoch(into: &effects)
   }
 }

@@ -11,7 +11,7 @@ extension ClientSession {
 
   mutating func submit(_ bundle: Bundle, into effects: inout [Effect]) {
     if let objection = objection(to: bundle.operations) {
-      return effects.append(.finished(tag: bundle.tag, .notTaken(objection)))
+      return effects.append(.finished(tag: bundle.tag, .failure(.notSent(objection))))
     }
     pacing.begin()
     if isNumberChecked, let confirmedAt, now - confirmedAt <= Micros(options.probeInterval) {
@@ -44,9 +44,9 @@ extension ClientSession {
   mutating func abandon(_ tag: UInt64, into effects: inout [Effect]) {
     switch phase {
     case .probing(let bundle) where bundle.tag == tag:
-      finish(bundle, .notTaken(.abandoned), into: &effects)
+      finish(bundle, .failure(.notSent(.abandoned)), into: &effects)
     case .requesting(let outstanding) where outstanding.bundle.tag == tag:
-      finish(outstanding.bundle, .unknown, into: &effects)
+      finish(outstanding.bundle, .failure(.unknown), into: &effects)
     default: break
     }
     abandonReads(tag, into: &effects)
@@ -56,9 +56,11 @@ extension ClientSession {
 
   private mutating func sign(_ bundle: Bundle, into effects: inout [Effect]) {
     guard Request.footprint(of: bundle.operations) <= parameters.requestByteLimit else {
-      return finish(bundle, .notTaken(.tooLarge), into: &effects)
+      return finish(bundle, .failure(.notSent(.tooLarge)), into: &effects)
     }
-    guard number < .max else { return finish(bundle, .notTaken(.exhausted), into: &effects) }
+    guard number < .max else {
+      return finish(bundle, .failure(.notSent(.exhausted)), into: &effects)
+    }
     let request = Request(
       number: number, expiry: executed.credible(members).advanced(by: parameters.requestLifetime),
       operations: bundle.operations, signer: signer, chain: light.verifier.chain)
@@ -72,10 +74,7 @@ extension ClientSession {
   mutating func sendRequest(into effects: inout [Effect]) {
     guard let request = awaited else { return }
     effects.append(.broadcast(request))
-    let wait = pacing.recordSent(isProbe: request.number == 0, heard: heard, at: now)
-    let timer = Timer(purpose: .request, generation: nextGeneration())
-    requestTimer = timer.generation
-    effects.append(.setTimer(timer, after: wait))
+    repeatsAt = now + pacing.recordSent(isProbe: request.number == 0, heard: heard, at: now)
   }
 
   // MARK: Replies
@@ -152,32 +151,33 @@ extension ClientSession {
     _ reply: Verified<Reply>, for outstanding: Outstanding, into effects: inout [Effect]
   ) {
     var outstanding = outstanding
-    guard let (claim, power) = outstanding.tally.add(reply) else { return }
+    guard let (content, power) = outstanding.tally.add(reply) else { return }
     phase = .requesting(outstanding)
     let isQuorum = members.quorum.isReached(by: power)
     let includesCorrect = members.quorum.includesCorrect(power)
-    switch claim {
+    switch content {
     case .ran(let sequence, let outcome) where isQuorum:
-      if outstanding.bundle.needsReceipt,
-        let receipt = outstanding.tally.receipt(for: claim, lineage: light.lineage)
-      {
-        effects.append(.receipt(tag: outstanding.bundle.tag, receipt))
-      }
-      ran(outstanding.bundle, outcome, at: sequence, into: &effects)
+      let needsReceipt = outstanding.bundle.needsReceipt
+      let receipt =
+        needsReceipt ? outstanding.tally.receipt(for: content, lineage: light.lineage) : nil
+      ran(outstanding.bundle, outcome, at: sequence, receipt: receipt, into: &effects)
     case .expired where includesCorrect:
       // It wasn't executed and never will be: sign it again with the same number.
       confirmedAt = now
       sign(outstanding.bundle, into: &effects)
-    case .forgotten where includesCorrect: finish(outstanding.bundle, .unknown, into: &effects)
+    case .forgotten where includesCorrect:
+      finish(outstanding.bundle, .failure(.unknown), into: &effects)
     case .refused(.stale) where includesCorrect:
       // The next request begins with a probe, which shows the numbers that the other session has
       // used.
       isNumberChecked = false
-      finish(outstanding.bundle, .superseded, into: &effects)
+      finish(outstanding.bundle, .failure(.superseded), into: &effects)
     case .refused(.declined) where isQuorum:
-      finish(outstanding.bundle, credibleRefusal(in: outstanding.tally.replies), into: &effects)
+      finish(
+        outstanding.bundle, .failure(credibleRefusal(in: outstanding.tally.replies)), into: &effects
+      )
     case .refused(.forbidden) where isQuorum:
-      finish(outstanding.bundle, .forbidden, into: &effects)
+      finish(outstanding.bundle, .failure(.forbidden), into: &effects)
     case .refused(let refusal) where includesCorrect && refusal == .busy && !isCongested:
       isCongested = true
       effects.append(.congested(refusal))
@@ -187,7 +187,7 @@ extension ClientSession {
 
   /// The end of a declined request. Its reason, and that it is final, count only if a correct
   /// member has said so.
-  private func credibleRefusal(in replies: [Reply]) -> Completion {
+  private func credibleRefusal(in replies: [Reply]) -> ClientFailure {
     func isCredible(_ matches: (ReplyBody) -> Bool) -> Bool {
       members.quorum.includesCorrect(
         members.power(of: replies.filter { matches($0.body) }.map(\.signer)))
@@ -201,7 +201,7 @@ extension ClientSession {
   }
 
   private mutating func ran(
-    _ bundle: Bundle, _ outcome: Outcome, at sequence: SequenceNumber,
+    _ bundle: Bundle, _ outcome: Outcome, at sequence: SequenceNumber, receipt: Receipt?,
     into effects: inout [Effect]
   ) {
     executed.raise(to: sequence)
@@ -210,8 +210,10 @@ extension ClientSession {
     light.confirm(at: light.timeOfDay - Duration(now - pacing.sentAt))
     pacing.recordAnswered(isProbe: false, at: now)
     switch outcome {
-    case .result(let bytes): finish(bundle, .executed(bytes, at: sequence), into: &effects)
-    case .refused: finish(bundle, .executedWithoutResult(at: sequence), into: &effects)
+    case .result(let bytes):
+      finish(
+        bundle, .success(Success(bytes: bytes, block: sequence, receipt: receipt)), into: &effects)
+    case .refused: finish(bundle, .failure(.resultTooLong(at: sequence)), into: &effects)
     }
   }
 
@@ -222,12 +224,8 @@ extension ClientSession {
     // A number that was signed is never used again.
     if case .requesting = phase { number += 1 }
     phase = .idle
-    requestTimer = nil
-    effects.append(.cancelTimer(.request))
-    if isCongested {
-      isCongested = false
-      effects.append(.relieved)
-    }
+    repeatsAt = nil
+    isCongested = false
     effects.append(.finished(tag: bundle.tag, completion))
   }
 }

@@ -14,7 +14,7 @@
 /// ... "expired"   ignored          the same                   with f + 1: signs and sends again
 /// ... "stale"     ignored          the same                   with f + 1: finished as superseded
 /// ... "busy"      ignored          the same                   with f + 1: reports congestion
-/// request timer   doesn't run      probes again               sends again, less and less often
+/// alarm           ignored          probes again               sends again, less and less often
 /// ```
 ///
 /// A probe asks for the network's latest sequence and the key's last number, with a request that is
@@ -72,12 +72,12 @@ package struct ClientSession: Sendable {
   var lastNumbers: [Seat: UInt64] = [:]
   /// False until a probe has shown that no request with `number` has run.
   var isNumberChecked = false
-  var executed: ExecutedClaims
+  var executed: ReportedProgress
   /// The time at which a quorum last confirmed `executed`.
   var confirmedAt: Micros?
   var isCongested = false
-  /// The generation of the current request timer, or nil if it doesn't run.
-  var requestTimer: UInt64?
+  /// The time at which the present request or probe is sent again.
+  var repeatsAt: Micros?
 
   // Reads.
   var reads: [PendingRead] = []
@@ -85,7 +85,6 @@ package struct ClientSession: Sendable {
   /// The members that recently answered a certified read late, or not at all.
   var slowMembers: Set<ReplicaID> = []
   var followsAgainAt: Micros = 0
-  private var generation: UInt64 = 0
 
   /// Starts a session for this signer's key.
   ///
@@ -113,7 +112,7 @@ package struct ClientSession: Sendable {
     number = max(1, firstNumber)
     // Answers to an earlier session with this key must not fit its queries.
     queryNumber = number - 1
-    executed = ExecutedClaims(peers: members.count)
+    executed = ReportedProgress(peers: members.count)
   }
 
   /// The number of bundles and reads in progress.
@@ -136,6 +135,9 @@ package struct ClientSession: Sendable {
     }
   }
 
+  /// The time of the next time-out.
+  package var alarm: Micros? { reads.reduce(repeatsAt) { min($0 ?? $1.deadline, $1.deadline) } }
+
   /// Handles an input, and appends the resulting effects. `now` is a monotonic clock. It also
   /// measures the trusting period, and should therefore continue while the machine sleeps.
   package mutating func handle(_ input: Input, at now: Micros, into effects: inout [Effect]) {
@@ -151,33 +153,32 @@ package struct ClientSession: Sendable {
     case .abandon(let tag): abandon(tag, into: &effects)
     case .reply(let reply, let key): receive(reply, provedKey: key, into: &effects)
     case .answer(let answer): receive(answer, into: &effects)
-    case .timer(let timer): fired(timer, into: &effects)
+    case .alarm: handleTimeouts(into: &effects)
     }
   }
 
   /// The known members are no longer trusted: everything in progress ends.
   private mutating func expire(_ input: Input, into effects: inout [Effect]) {
     for tag in tags { abandon(tag, into: &effects) }
+    reads.removeAll(where: \.isLineage)
     switch input {
     case .submit(let tag, _, _), .read(let tag, _, _):
-      effects.append(.finished(tag: tag, .notTaken(.expired)))
+      effects.append(.finished(tag: tag, .failure(.notSent(.expired))))
     default: break
     }
   }
 
-  private mutating func fired(_ timer: Timer, into effects: inout [Effect]) {
-    switch timer.purpose {
-    case .request:
-      guard timer.generation == requestTimer else { return }
-      pacing.recordTimeout(heard: heard, of: members.quorum)
-      sendRequest(into: &effects)
-      followEpochsIfUnconfirmed(into: &effects)
-    case .read(let number):
-      guard let index = reads.firstIndex(where: { $0.query.number == number }),
-        reads[index].generation == timer.generation
-      else { return }
-      readTimerFired(at: index, into: &effects)
+  private mutating func handleTimeouts(into effects: inout [Effect]) {
+    for late in reads where late.deadline <= now {
+      guard let index = reads.firstIndex(where: { $0.query.number == late.query.number }) else {
+        continue
+      }
+      timeOut(readAt: index, into: &effects)
     }
+    guard let repeatsAt, repeatsAt <= now else { return }
+    pacing.recordTimeout(heard: heard, of: members.quorum)
+    sendRequest(into: &effects)
+    followEpochsIfUnconfirmed(into: &effects)
   }
 
   /// The voting power of the members that have answered the current request.
@@ -189,15 +190,13 @@ package struct ClientSession: Sendable {
     }
   }
 
-  mutating func nextGeneration() -> UInt64 {
-    generation &+= 1
-    return generation
-  }
-
   // MARK: Epochs
 
   /// Takes over what another client with the same settings has verified.
-  package mutating func catchUp(with other: LightClient, into effects: inout [Effect]) {
+  package mutating func catchUp(
+    with other: LightClient, at now: Micros, into effects: inout [Effect]
+  ) {
+    self.now = max(self.now, now)
     let before = light.epoch
     light.catchUp(with: other)
     if light.epoch > before { enteredEpoch(into: &effects) }
@@ -208,7 +207,7 @@ package struct ClientSession: Sendable {
     guard let members = light.verifier.members(of: light.epoch) else { return }
     self.members = members
     effects.append(.enteredEpoch(light.epoch, members))
-    executed = ExecutedClaims(peers: members.count, floor: executed.floor)
+    executed = ReportedProgress(peers: members.count, floor: executed.floor)
     lastNumbers = [:]
     if case .requesting(let outstanding) = phase,
       outstanding.request.footprint > parameters.requestByteLimit

@@ -192,10 +192,11 @@ struct CertifiedReadTests {
     let right = try ask(&cluster, query)
     effects = []
     session.handle(.answer(right), at: 3, into: &effects)
-    guard case .finished(1, .answered(storeAnswer(1, [8]), at: 8))? = effects.last else {
+    guard case .finished(1, .success(let result))? = effects.last else {
       Issue.record("\(effects)")
       return
     }
+    #expect(result.bytes == storeAnswer(1, [8]) && result.block == 8)
   }
 
   // Red if only certificates of the first epoch count.

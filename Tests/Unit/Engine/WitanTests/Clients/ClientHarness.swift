@@ -1,5 +1,6 @@
-import Witan
 import WitanCrypto
+
+@testable import Witan
 
 /// A client's session without replicas: a test sends it replies and reads its effects.
 struct ClientHarness {
@@ -93,25 +94,23 @@ struct ClientHarness {
     return nil
   }
 
-  /// The tags that the latest inputs finished.
+  /// The tags that the latest inputs finished, without receipts and proofs.
   var finished: [UInt64: ClientSession.Completion] {
     var finished: [UInt64: ClientSession.Completion] = [:]
-    for case .finished(let tag, let completion) in effects { finished[tag] = completion }
+    for case .finished(let tag, let completion) in effects {
+      finished[tag] = completion.flatMap { .result($0.bytes, at: $0.block) }
+    }
     return finished
   }
 
-  var timers: [(timer: ClientSession.Timer, span: Micros)] {
-    effects.compactMap { effect in
-      if case .setTimer(let timer, let span) = effect { (timer, span) } else { nil }
-    }
-  }
+  /// The time until the request is repeated, or else until a read times out.
+  var wait: Micros? { (session.repeatsAt ?? session.alarm).map { $0 - now } }
 
-  /// Fires the request's timer if the latest inputs set it, or else the last one that they set.
+  /// Lets that time pass.
   mutating func fire() {
-    guard let (timer, span) = timers.last(where: { $0.timer.purpose == .request }) ?? timers.last
-    else { return }
-    now = now + span
-    handle(.timer(timer))
+    guard let wait else { return }
+    now = now + wait
+    handle(.alarm)
   }
 
   /// The replicas whose faults the latest inputs revealed.
@@ -119,5 +118,11 @@ struct ClientHarness {
     effects.compactMap { effect in
       if case .report(let replica, _) = effect { replica } else { nil }
     }
+  }
+}
+
+extension ClientSession.Completion {
+  static func result(_ bytes: [UInt8], at block: SequenceNumber) -> Self {
+    .success(ClientSession.Success(bytes: bytes, block: block))
   }
 }

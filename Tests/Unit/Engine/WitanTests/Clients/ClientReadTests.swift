@@ -13,7 +13,7 @@ struct ClientReadTests {
     client.receive(.result([7]), to: query, at: 9, from: [0, 1])
     #expect(client.finished.isEmpty)
     client.receive(.result([7]), to: query, at: 9, from: [2])
-    #expect(client.finished[1] == .answered([7], at: 9))
+    #expect(client.finished[1] == .result([7], at: 9))
     #expect(client.session.unfinished == 0)
   }
 
@@ -27,7 +27,7 @@ struct ClientReadTests {
     client.receive(.result([7]), to: query, at: 9, from: [1, 2, 2])
     #expect(client.finished.isEmpty && query?.mode == .attested(since: 8))
     client.receive(.result([7]), to: query, at: doAgree ? 9 : 10, from: [3])
-    #expect(client.finished[1] == (doAgree ? .answered([7], at: 9) : .unanswered(nil)))
+    #expect(client.finished[1] == (doAgree ? .result([7], at: 9) : .failure(.unanswered(nil))))
   }
 
   @Test("A read ends when a quorum forbids its key", arguments: [false, true])
@@ -38,7 +38,7 @@ struct ClientReadTests {
     client.receive(.refused(.forbidden), to: query, at: 9, from: [0, 1])
     #expect(client.finished.isEmpty)
     client.receive(.refused(.forbidden), to: query, at: 9, from: [2])
-    #expect(client.finished[1] == .forbidden)
+    #expect(client.finished[1] == .failure(.forbidden))
   }
 
   @Test("A fast read refuses a state before one that the session has seen", arguments: [0, 10, 11])
@@ -48,7 +48,8 @@ struct ClientReadTests {
     client.handle(.read(tag: 1, question: [5], .fast()))
     client.receive(
       .result([7]), to: client.query?.query, at: SequenceNumber(sequence), from: [0, 1, 2])
-    #expect(client.finished[1] == (sequence < 11 ? .unanswered(nil) : .answered([7], at: 11)))
+    #expect(
+      client.finished[1] == (sequence < 11 ? .failure(.unanswered(nil)) : .result([7], at: 11)))
 
   }
 
@@ -61,7 +62,7 @@ struct ClientReadTests {
     client.receive(.result([7]), to: query, at: 9, from: [1])
     #expect(client.finished.isEmpty)
     client.receive(.result([0]), to: query, at: 9, from: [3])
-    #expect(client.finished[1] == .unanswered(nil))
+    #expect(client.finished[1] == .failure(.unanswered(nil)))
   }
 
   @Test func `a member that is behind is asked again, a few times`() throws {
@@ -74,7 +75,7 @@ struct ClientReadTests {
       return client.query?.1 == 0
     }
     client.receive(.result([7]), to: query, at: 9, from: [0])
-    #expect(repetitions == 12 && client.finished[1] == .answered([7], at: 9))
+    #expect(repetitions == 12 && client.finished[1] == .result([7], at: 9))
   }
 
   @Test("A fast read fails when it times out")
@@ -82,12 +83,10 @@ struct ClientReadTests {
     var client = try ClientHarness()
     client.handle(.read(tag: 1, question: [5], .fast()))
     let query = client.query?.query
-    let timer = try #require(client.timers.last)
     client.receive(.result([6]), to: query, at: 8, from: [0])
     client.receive(.result([7]), to: query, at: 9, from: [1, 2])
-    client.now = timer.span
-    client.handle(.timer(timer.timer))
-    #expect(client.finished[1] == .unanswered(nil))
+    client.fire()
+    #expect(client.finished[1] == .failure(.unanswered(nil)))
     client.receive(.result([7]), to: query, at: 9, from: [3])
     #expect(client.finished.isEmpty, "the fast read is over")
   }
@@ -111,7 +110,7 @@ struct ClientReadTests {
     let query = client.query?.query
     client.receive(.result([1]), to: query, at: 5, from: [0, 1])
     client.receive(.result([1]), to: query, at: 9_000, from: [3])
-    #expect(client.finished[1] == .answered([1], at: 5))
+    #expect(client.finished[1] == .result([1], at: 5))
   }
 
   @Test("A certified read accepts one replica's proved answer")
@@ -127,7 +126,7 @@ struct ClientReadTests {
     client.receive(
       .result(row.answer), to: query, at: 64, from: [replica],
       certification: .init(certificate: certificate, proof: row.proof))
-    #expect(client.finished[1] == .answered(row.answer, at: 64))
+    #expect(client.finished[1] == .result(row.answer, at: 64))
     client.handle(.read(tag: 2, question: row.question, .certified(since: 0)))
     #expect(
       client.query?.query.mode == .certified(since: 64),
@@ -182,7 +181,7 @@ struct ClientReadTests {
       asked.append(to)
       client.receive(.refused(.notYetCertified), to: query, at: 9, from: [to])
     }
-    #expect(client.finished[1] == .unanswered(.notYetCertified))
+    #expect(client.finished[1] == .failure(.unanswered(.notYetCertified)))
     #expect(asked.count == 12)
     #expect(Set(asked).count == 4)
   }
@@ -209,7 +208,7 @@ struct ClientReadTests {
     client.receive(
       .result(row.answer), to: again.query, at: 300, from: [replica], lineage: [lineage[1]],
       certification: .init(certificate: certificate, proof: row.proof), epoch: 2)
-    #expect(client.finished[1] == .answered(row.answer, at: 300))
+    #expect(client.finished[1] == .result(row.answer, at: 300))
     #expect(client.session.light.epoch == 2)
   }
 
@@ -223,9 +222,9 @@ struct ClientReadTests {
       .read(tag: 2, question: [], .certified(since: 0)),
       .read(tag: 3, question: [], .fast()),
     ])
-    #expect(client.finished == [3: .notTaken(.queueFull)])
+    #expect(client.finished == [3: .failure(.notSent(.queueFull))])
     client.handle(.abandon(tag: 1))
-    #expect(client.finished == [1: .unanswered(nil)])
+    #expect(client.finished == [1: .failure(.unanswered(nil))])
     client.handle(.read(tag: 4, question: [], .fast()))
     #expect(client.finished.isEmpty)
   }
@@ -239,6 +238,6 @@ struct ClientReadTests {
     client.handle(.read(tag: 1, question: [2], .fast()))
     #expect(earlier.query?.query.number == client.query?.query.number)
     client.receive(.result([100]), to: earlier.query?.query, at: 3, from: [0, 1, 2])
-    #expect(client.finished[1] == (isSameQuestion ? .answered([100], at: 3) : nil))
+    #expect(client.finished[1] == (isSameQuestion ? .result([100], at: 3) : nil))
   }
 }

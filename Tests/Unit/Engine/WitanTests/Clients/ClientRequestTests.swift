@@ -57,7 +57,7 @@ struct ClientRequestTests {
       let isDone = client.finished[1] != nil
       #expect(isDone == network.members.quorum.isReached(by: power))
       if isDone {
-        #expect(client.finished[1] == .executed([7], at: 3))
+        #expect(client.finished[1] == .result([7], at: 3))
         return
       }
     }
@@ -76,7 +76,7 @@ struct ClientRequestTests {
     client.receive(.result([6]), to: request, at: 3, from: [2])
     #expect(client.finished.isEmpty, "the first two have changed their replies")
     client.receive(.result([7]), to: request, at: 3, from: [3])
-    #expect(client.finished[1] == .executed([7], at: 3))
+    #expect(client.finished[1] == .result([7], at: 3))
   }
 
   @Test("Results from different sequences don't add up")
@@ -118,7 +118,7 @@ struct ClientRequestTests {
       #expect(client.finished.isEmpty)
     }
     client.receive(.result([7]), to: request, at: 3, from: [2])
-    #expect(client.finished[1] == .executed([7], at: 3))
+    #expect(client.finished[1] == .result([7], at: 3))
   }
 
   /// The key that r2's connection has proved, and whether a receipt is wanted.
@@ -141,7 +141,7 @@ struct ClientRequestTests {
       with: network.signer(3), chain: network.chain)[0]
     client.handle(.reply(unsigned, provedKey: connection.key.map { network.signer($0).publicKey }))
     #expect(client.finished.isEmpty != (connection.key == 2 && !connection.withReceipt))
-    #expect(!client.effects.contains { if case .receipt = $0 { true } else { false } })
+    for case .finished(_, .success(let result)) in client.effects { #expect(result.receipt == nil) }
   }
 
   @Test("TOCS §4.2: an unanswered request is sent to all again, with growing pauses")
@@ -151,17 +151,15 @@ struct ClientRequestTests {
     var spans: [Micros] = []
     let first = client.request
     for _ in 0..<8 {
-      spans.append(try #require(client.timers.first).span)
+      spans.append(try #require(client.wait))
       client.fire()
       #expect(client.request == first)
     }
     #expect(spans.first == .seconds(1))
     #expect(spans == spans.sorted())
     #expect(spans.last == .seconds(30))
-    let old = try #require(client.timers.first).timer
-    client.fire()
-    client.handle(.timer(old))
-    #expect(client.effects.isEmpty, "an outdated timer has no effect")
+    client.handle(.alarm)
+    #expect(client.effects.isEmpty, "an early alarm has no effect")
   }
 
   @Test func `an overdue request causes a query for later epochs only after seconds`() throws {
@@ -178,19 +176,17 @@ struct ClientRequestTests {
     client.handle(.submit(tag: 1, operations: [[1]]))
     let first = client.request
     for id in client.network.ids.prefix(6) {
-      let (timer, span) = try #require(client.timers.last)
-      #expect(span == .seconds(1))
+      #expect(client.wait == .seconds(1))
       client.receive(.refused(.expired), to: first, at: 5, from: [id])
-      client.handle(.timer(timer))
+      client.fire()
       #expect(client.request == first)
     }
     // Repeated refusals by the same members don't count as news.
     for wait in [1, 2, 4] as [UInt64] {
-      let (timer, span) = try #require(client.timers.last)
-      #expect(span == .seconds(wait))
+      #expect(client.wait == .seconds(wait))
       client.receive(
         .refused(.expired), to: first, at: 6, from: Array(client.network.ids.prefix(6)))
-      client.handle(.timer(timer))
+      client.fire()
     }
   }
 
@@ -202,7 +198,7 @@ struct ClientRequestTests {
     for tag: UInt64 in 2...8 {
       let (request, answeredAt) = (client.request, client.now + .milliseconds(300))
       var count = 0
-      while client.now + (try #require(client.timers.last).span) < answeredAt {
+      while client.now + (try #require(client.wait)) < answeredAt {
         client.fire()
         count += 1
       }
@@ -235,14 +231,14 @@ struct ClientRequestTests {
     #expect(again.expiry > request.expiry)
     #expect(again.operations == request.operations)
     client.receive(.result([7]), to: again, at: 20_000, from: [0, 1, 2])
-    #expect(client.finished[1] == .executed([7], at: 20_000))
+    #expect(client.finished[1] == .result([7], at: 20_000))
   }
 
   @Test("A request isn't signed again if its session was evicted")
   func forgotten() throws {
     var client = try ClientHarness.submitting(after: 100)
     client.receive(.refused(.forgotten), to: client.request, at: 400, from: [0, 1])
-    #expect(client.finished[1] == .unknown)
+    #expect(client.finished[1] == .failure(.unknown))
     client.handle(.submit(tag: 2, operations: [[1]]))
     #expect(client.request?.number == 3, "the number isn't used again")
   }
@@ -259,8 +255,8 @@ struct ClientRequestTests {
     client.receive(.refused(.busy), to: request, at: 101, from: [0, 1, 2])
     #expect(congestions() == 1)
     client.receive(.result([7]), to: request, at: 105, from: [0, 1, 2])
-    #expect(client.finished[1] == .executed([7], at: 105))
-    #expect(client.effects.contains { if case .relieved = $0 { true } else { false } })
+    #expect(client.finished[1] == .result([7], at: 105))
+    #expect(!client.session.isCongested)
   }
 
   @Test("Equal results count together, whichever other replies were signed with them")
@@ -275,7 +271,7 @@ struct ClientRequestTests {
       bodies, epoch: 0, view: 0, sequence: 105, by: 2, with: network.signer(2), chain: network.chain
     )
     client.handle(.reply(batch[0]))
-    #expect(client.finished[1] == .executed([7], at: 105))
+    #expect(client.finished[1] == .result([7], at: 105))
   }
 
   @Test("A late refusal doesn't replace a result")
@@ -285,25 +281,25 @@ struct ClientRequestTests {
     client.receive(.result([7]), to: request, at: 105, from: [0, 1])
     client.receive(.refused(.busy), to: request, at: 101, from: [0, 1])
     client.receive(.result([7]), to: request, at: 105, from: [2])
-    #expect(client.finished[1] == .executed([7], at: 105))
+    #expect(client.finished[1] == .result([7], at: 105))
   }
 
   @Test(
     "A request ends when enough replicas refuse it",
     arguments: [
-      (Refusal.stale, 2, ClientSession.Completion.superseded),
+      (Refusal.stale, 2, ClientFailure.superseded),
       (.declined, 3, .declined(reason: "")),
       (.forbidden, 3, .forbidden),
-      (.resultTooLong, 3, .executedWithoutResult(at: 102)),
+      (.resultTooLong, 3, .resultTooLong(at: 102)),
     ])
-  func refusals(refusal: Refusal, needed: Int, completion: ClientSession.Completion) throws {
+  func refusals(refusal: Refusal, needed: Int, failure: ClientFailure) throws {
     var client = try ClientHarness.submitting(after: 100)
     let request = client.request
     for id in client.network.ids.prefix(needed) {
       #expect(client.finished.isEmpty)
       client.receive(.refused(refusal), to: request, at: 102, from: [id])
     }
-    #expect(client.finished[1] == completion)
+    #expect(client.finished[1] == .failure(failure))
   }
 
   @Test("A refusal is final only if a correct member says so", arguments: 0...3)
@@ -317,14 +313,16 @@ struct ClientRequestTests {
         chain: network.chain)
       client.handle(.reply(replies[0]))
     }
-    #expect(client.finished[1] == (finals > 1 ? .refuted(reason: "no") : .declined(reason: "no")))
+    #expect(
+      client.finished[1]
+        == (finals > 1 ? .failure(.refuted(reason: "no")) : .failure(.declined(reason: "no"))))
   }
 
   @Test("There is one request at a time")
   func queue() throws {
     var client = try ClientHarness.submitting(after: 1)
     client.handle(.submit(tag: 2, operations: [[2]]))
-    #expect(client.finished == [2: .notTaken(.queueFull)] && client.request == nil)
+    #expect(client.finished == [2: .failure(.notSent(.queueFull))] && client.request == nil)
   }
 
   @Test("Empty and oversized submissions are refused")
@@ -336,7 +334,7 @@ struct ClientRequestTests {
       ([large], .tooLarge), (Array(repeating: [1], count: 4_097), .tooLarge),
     ] {
       client.handle(.submit(tag: 1, operations: operations))
-      #expect(client.finished[1] == .notTaken(objection))
+      #expect(client.finished[1] == .failure(.notSent(objection)))
       #expect(client.request == nil)
     }
   }
@@ -347,7 +345,7 @@ struct ClientRequestTests {
     client.synchronize(at: 100)
     client.handle(
       .submit(tag: 1, operations: [[1]]), .abandon(tag: 1), .submit(tag: 3, operations: [[3]]))
-    #expect(client.finished == [1: .unknown])
+    #expect(client.finished == [1: .failure(.unknown)])
     #expect(client.request?.operations == [[3]])
     #expect(client.request?.number == 3)
   }
@@ -375,7 +373,7 @@ struct ClientRequestTests {
     client.receive(.result([7]), to: request, at: 102, from: [2])
     #expect(client.finished.isEmpty, "former members don't count")
     client.receive(.result([7]), to: request, at: 102, from: [0, 1, 2], epoch: 1)
-    #expect(client.finished[1] == .executed([7], at: 102))
+    #expect(client.finished[1] == .result([7], at: 102))
   }
 
   @Test func `a lineage counts even if its query has timed out`() throws {
@@ -432,10 +430,10 @@ struct ClientRequestTests {
     client.receive(.result([7]), to: client.request, at: 11, from: network.ids)
     #expect(
       client.finished == [
-        1: .executed([7], at: 11)
+        1: .result([7], at: 11)
       ])
     client.handle(.submit(tag: 4, operations: [[1]]))
-    #expect(client.finished == [4: .notTaken(.exhausted)])
+    #expect(client.finished == [4: .failure(.notSent(.exhausted))])
   }
 
   /// r3 is faulty. Nil stands for a member that hasn't replied, and for a client that still waits.
@@ -479,6 +477,6 @@ struct ClientRequestTests {
     let request = client.request
     client.receive(.result([9]), to: request, at: 12, from: [0, 1])
     client.receive(.refused(.stale), to: request, at: 13, from: [0, 2])
-    #expect(client.finished == [1: .superseded])
+    #expect(client.finished == [1: .failure(.superseded)])
   }
 }

@@ -40,7 +40,7 @@ struct ReceiptTests {
   }
 
   private func issued(by client: ClientHarness) -> Receipt? {
-    for case .receipt(1, let receipt) in client.effects { return receipt }
+    for case .finished(1, .success(let result)) in client.effects { return result.receipt }
     return nil
   }
 
@@ -64,7 +64,7 @@ struct ReceiptTests {
     client.receive(.result([7]), to: twin, at: 3, from: network.ids)
     #expect(client.finished.isEmpty)
     client.receive(.result([7]), to: own, at: 3, from: network.ids)
-    #expect(client.finished[1] == .executed([7], at: 3))
+    #expect(client.finished[1] == .result([7], at: 3))
   }
 
   @Test("A receipt from a later epoch has its lineage, also if the request ran before")

@@ -57,8 +57,8 @@ struct TrustFaults {
       scheme: network.scheme)
     #expect(session.light.isExpired)
     var effects: [ClientSession.Effect] = []
-    session.catchUp(with: other, into: &effects)
-    session.catchUp(with: client(at: late), into: &effects)
+    session.catchUp(with: other, at: 0, into: &effects)
+    session.catchUp(with: client(at: late), at: 0, into: &effects)
     session.light.timeOfDay = Timestamp(late)
     #expect(session.light.epoch == 1 && !session.light.isExpired && effects.count == 1)
   }
@@ -96,8 +96,9 @@ struct TrustFaults {
       #expect(client.finished.isEmpty)
       client.now = client.now + Self.day * days
       client.handle(.read(tag: 8, question: [1], .fast()))
-      #expect(client.finished[8] == (days < 14 ? nil : .notTaken(.expired)))
+      #expect(client.finished[8] == (days < 14 ? nil : .failure(.notSent(.expired))))
       #expect((client.finished[7] == nil) == (days < 14))
+      #expect((client.session.alarm != nil) == (days < 14))
       #expect(client.session.unfinished == (days < 14 ? 2 : 0))
     }
   }

@@ -1,0 +1,42 @@
+/// The last executed sequence, as reported by the members. A sequence counts only if members with
+/// more than f voting power report it or a later one: one of them is correct, so that a Byzantine
+/// member can neither speed a client up nor delay it.
+struct ReportedProgress: Sendable {
+  private var reports: [SequenceNumber?]
+  /// The voting power of the members that have reported since the last `forget`.
+  private(set) var heard: VotingPower = 0
+  /// The latest credible sequence so far.
+  private(set) var floor: SequenceNumber
+
+  init(peers: Int, floor: SequenceNumber = 0) {
+    reports = Array(repeating: nil, count: peers)
+    self.floor = floor
+  }
+
+  /// Records a member's report.
+  mutating func record(_ sequence: SequenceNumber, of seat: Seat, members: Membership) {
+    guard let report = reports[seat.index] else {
+      reports[seat.index] = sequence
+      heard += members[seat].power
+      return
+    }
+    reports[seat.index] = max(report, sequence)
+  }
+
+  /// Records a sequence that is proven to be executed.
+  mutating func raise(to sequence: SequenceNumber) { floor = max(floor, sequence) }
+
+  /// Removes all reports, but keeps the credible sequence.
+  mutating func forget() {
+    for index in reports.indices { reports[index] = nil }
+    heard = 0
+  }
+
+  /// The highest sequence that members with more than f voting power have reached.
+  ///
+  /// Once a quorum has reported, this is at least the lowest report of a correct member.
+  mutating func credible(_ members: Membership) -> SequenceNumber {
+    if let report = members.credible(reports) { raise(to: report) }
+    return floor
+  }
+}
