@@ -5,7 +5,7 @@ import Witan
 import WitanNode
 import WitanProofs
 
-/// A worker pool that judges claims on all cores and caches the rulings.
+/// A worker pool that judges claims on all cores.
 ///
 /// A claim that crashes the solver, exhausts its memory or hangs only affects its own worker: the
 /// claim is rejected with that reason, and the worker is replaced. Since a process can be killed
@@ -37,7 +37,6 @@ public final class ProofPool: Adjudicator {
 
   private let lanes: [Lane]
   private let queue = JobQueue()
-  private let memory: RulingCache
   /// The threads of the lanes. They start with the first claim.
   private let threads = Mutex<[SystemThread]>([])
 
@@ -45,10 +44,9 @@ public final class ProofPool: Adjudicator {
   static let claimsPerWorker = 10_000
 
   /// A pool with one lane for each core by default.
-  public init(_ isolation: Isolation = .workers(), lanes: Int? = nil, cached: Int = 65_536) {
+  public init(_ isolation: Isolation = .workers(), lanes: Int? = nil) {
     let count = lanes ?? witan_processors()
     self.lanes = (0..<max(1, count)).map { _ in Lane(isolation) }
-    memory = RulingCache(limit: cached)
   }
 
   deinit {
@@ -73,11 +71,10 @@ public final class ProofPool: Adjudicator {
 
   /// The rulings on claims, in order. Blocks until all are judged.
   public func rulings(on claims: [Claim]) -> [Ruling] {
-    memory.rulings(on: claims) { measuredRulings(on: $0).map(\.ruling) }
+    measuredRulings(on: claims).map(\.ruling)
   }
 
-  /// Judges claims without the cache, and returns the rulings with their duration.
-  /// Blocks until all are judged.
+  /// The rulings with their duration. Blocks until all are judged.
   public func measuredRulings(on claims: [Claim]) -> [MeasuredRuling] {
     let outcome = ConditionLock<[MeasuredRuling]?>(nil)
     judge(claims) { measuredRulings in outcome.enter { $0 = measuredRulings }
@@ -88,9 +85,8 @@ public final class ProofPool: Adjudicator {
   /// The current worker processes.
   var workers: [Int32] { lanes.compactMap(\.worker) }
 
-  /// Judges claims in the background, without the cache, and calls `completion` on a thread of the
-  /// pool. Offers have a quarter of the time limit. When the pool is released, unfinished claims
-  /// are rejected.
+  /// Judges claims in the background, and calls `completion` on a thread of the pool. Offers have a
+  /// quarter of the time limit. When the pool is released, unfinished claims are rejected.
   public func judge(
     _ claims: [Claim], isOffer: Bool = false,
     then completion: @escaping @Sendable ([MeasuredRuling]) -> Void

@@ -9,7 +9,7 @@ import WitanProofs
 enum ProofBenchmarks {
   static let all: [Benchmark] = [
     Benchmark("proofs.rate", "checking a small claim on one core", atMost: 1.0 / 100) {
-      let pool = ProofPool(lanes: 1, cached: 1)
+      let pool = ProofPool(lanes: 1)
       // Starts the worker.
       _ = pool.rulings(on: try smallClaims(8, from: 1_000_000))
       let claims = try smallClaims(1_000)

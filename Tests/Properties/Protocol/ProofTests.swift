@@ -89,7 +89,7 @@ struct ProofTests {
       var proofs: [FalseVote] = []
       if draw.chance(0.5) { proofs += watch.record(vote).map { [$0] } ?? [] }
       if application.verdict(on: block) != .valid {
-        proofs += watch.refuse(block, application.examiner)
+        proofs += watch.refuse(block, application.examiner, asking: application.adjudicator)
       }
       if proofs.isEmpty { proofs += watch.record(vote).map { [$0] } ?? [] }
       try expectEqual(proofs.map(\.culprit), isFalse ? [ReplicaID(voter)] : [])

@@ -58,7 +58,7 @@ struct ClaimApplication {
       genesis: genesis, scheme: .simulated(authority), blockBudget: 20_000
     )
     ledger.network = network
-    examiner = network.examiner.asking(adjudicator)
+    examiner = network.examiner
     host = HostedApplication(ledger.deployment)
     host.parameters = genesis.parameters
   }

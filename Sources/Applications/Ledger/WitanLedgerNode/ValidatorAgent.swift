@@ -26,7 +26,7 @@ public struct ValidatorAgent: NodeAgent {
     case .received(let statement):
       if let vote = detector.record(statement) { falseVotes.append(vote) }
     case .found(let evidence): agent.add(.convict(evidence), at: now)
-    case .refused(let block): falseVotes += detector.refuse(block, examiner.asking(host.rulings))
+    case .refused(let block): falseVotes += detector.refuse(block, examiner, asking: host.rulings)
     case .executed(let execution):
       for claim in ((try? examiner.claims(of: execution.requests)) ?? []).map(\.claim)
       where !settle(claim, on: host, at: now) {

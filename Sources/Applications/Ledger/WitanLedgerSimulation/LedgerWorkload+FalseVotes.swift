@@ -30,11 +30,11 @@ extension LedgerWorkload {
       else { return }
       denounce(proof, by: node, in: &run)
     case .validated(let block, .invalid):
-      guard let examiner = run.examiner?.asking(run.cluster.machines[node].host.rulings) else {
-        return
-      }
-      for proof in run.duties.detectors[node, default: FalseVoteDetector()].refuse(block, examiner)
-      { denounce(proof, by: node, in: &run) }
+      guard let examiner = run.examiner else { return }
+      let rulings = run.cluster.machines[node].host.rulings
+      let proofs = run.duties.detectors[node, default: FalseVoteDetector()]
+        .refuse(block, examiner, asking: rulings)
+      for proof in proofs { denounce(proof, by: node, in: &run) }
     default: break
     }
   }
@@ -44,7 +44,8 @@ extension LedgerWorkload {
     if case .delivered(let message, _) = observation.event, let signed = message.signed {
       proofs = run.duties.informer.record(signed).map { [$0] } ?? []
     } else if case .validated(let block, .valid) = observation.event, let examiner = run.examiner {
-      proofs = run.duties.informer.refuse(block, examiner)
+      let solver = run.cluster.configuration.judging.adjudicator
+      proofs = run.duties.informer.refuse(block, examiner, asking: solver)
     }
     for proof in proofs { submit(proof, in: &run) }
   }

@@ -51,9 +51,7 @@ extension Run {
 
   /// Nil if the clients send no claims.
   var examiner: BlockExaminer? {
-    let judge = cluster.configuration.judging
-    return judge == .none
-      ? nil : Ledger(cluster.application)?.network?.examiner.asking(judge.adjudicator)
+    cluster.configuration.judging == .none ? nil : Ledger(cluster.application)?.network?.examiner
   }
 
   /// The ledger of the most advanced of some machines.

@@ -12,8 +12,8 @@ public enum ClaimFault: Error, Hashable, Sendable, CustomStringConvertible {
   case repeated(Int)
   /// An earlier claim of the block spends the same item.
   case conflict(with: Int, over: Spend)
-  /// The solver didn't prove it.
-  case ruled(Ruling)
+  /// It has a counterexample.
+  case refuted
 
   public var description: String {
     switch self {
@@ -23,7 +23,7 @@ public enum ClaimFault: Error, Hashable, Sendable, CustomStringConvertible {
     case .repeated(let index): "it is the same as claim \(index)"
     case .conflict(let index, let spend):
       "claim \(index) spends \(spend.thing.short)… of \(spend.owner.short)… too"
-    case .ruled(let ruling): "it is \(ruling.outcome)"
+    case .refuted: "it has a counterexample"
     }
   }
 }

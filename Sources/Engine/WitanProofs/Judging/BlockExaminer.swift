@@ -1,7 +1,6 @@
 import Witan
 
-/// Decides whether a replica may vote for a batch of claims. Cheap checks of all claims come first,
-/// so that an invalid block rarely reaches the solver.
+/// The checks of signed claims that need no solver: signatures, budgets, and conflicts in a block.
 public struct BlockExaminer: Sendable {
   /// Extracts the claim from an operation; nil if it has none.
   public typealias ClaimReader = @Sendable (_ operation: [UInt8]) throws(Malformed) -> SignedClaim?
@@ -10,14 +9,11 @@ public struct BlockExaminer: Sendable {
   /// The digest of the network's genesis.
   public let chain: Digest
   public let scheme: SignatureScheme
-  public private(set) var adjudicator: any Adjudicator
   private let reading: ClaimReader
 
-  /// Creates an examiner. Without an adjudicator it knows no rulings. By default every operation is
-  /// decoded as a claim.
+  /// Creates an examiner. By default every operation is decoded as a claim.
   public init(
     rules: ProofRules, chain: Digest, scheme: SignatureScheme,
-    adjudicator: any Adjudicator = Rulings(),
     reading: @escaping ClaimReader = { (operation) throws(Malformed) in
       try SignedClaim(decoding: operation)
     }
@@ -25,38 +21,17 @@ public struct BlockExaminer: Sendable {
     self.rules = rules
     self.chain = chain
     self.scheme = scheme
-    self.adjudicator = adjudicator
     self.reading = reading
   }
 
-  /// The same examiner with another source of rulings.
-  public func asking(_ adjudicator: some Adjudicator) -> Self {
-    var copy = self
-    copy.adjudicator = adjudicator
-    return copy
-  }
-
-  package func examine(_ claims: [SignedClaim]) -> Examination {
-    if let fault = screen(claims) { return Examination(fault: fault, rulings: []) }
-    let rulings = adjudicator.rulings(on: claims.map(\.claim))
-    let failed = rulings.firstIndex { !$0.isProved }
-    let fault = failed.map { BlockFault.claim($0, .ruled(rulings[$0])) }
-    return Examination(fault: fault, rulings: rulings)
-  }
-
-  /// Examines requests whose operations contain claims.
-  package func examine(requests: [Request]) -> Examination {
-    do throws(BlockFault) {
-      return examine(try claims(of: requests))
-    } catch {
-      return Examination(fault: error, rulings: [])
-    }
-  }
-
-  /// The fault of a list of requests, with the indices of the fewest requests that prove it; nil if
-  /// there is none.
-  public func findFault(in requests: [Request]) -> (fault: BlockFault, indexes: [Int])? {
-    guard let fault = examine(requests: requests).fault else { return nil }
+  /// A fault that doesn't depend on the network's budgets, with the indices of the fewest requests
+  /// that prove it.
+  func findFormalFault(in requests: [Request]) -> (fault: BlockFault, indexes: [Int])? {
+    var unlimited = self
+    unlimited.rules = ProofRules(claimBudget: .max, blockBudget: .max)
+    let fault: BlockFault?
+    do { fault = unlimited.screen(try claims(of: requests)) } catch { fault = error }
+    guard let fault else { return nil }
     // The request of each claim. After an operation that can't be decoded the counts are upper
     // bounds, but no later claim is looked up.
     var owners: [Int] = []
@@ -83,7 +58,7 @@ public struct BlockExaminer: Sendable {
     return claims
   }
 
-  /// Runs all checks that don't need the solver.
+  /// Runs all checks.
   public func screen(_ claims: [SignedClaim]) -> BlockFault? {
     for (index, claim) in claims.enumerated() {
       if let fault = claim.claim.budgetFault(rules) { return .claim(index, fault) }
@@ -127,24 +102,6 @@ extension Claim {
   }
 }
 
-/// The result of examining a block.
-package struct Examination: Hashable, Sendable {
-  /// The reason why the block is invalid, if it is.
-  package let fault: BlockFault?
-  /// The rulings in the order of the claims; empty if the solver wasn't needed.
-  package let rulings: [Ruling]
-
-  /// The total difficulty of the claims; zero for an invalid block.
-  package var difficulty: UInt64 {
-    fault == nil ? rulings.reduce(0) { $0 &+ $1.difficulty } : 0
-  }
-
-  /// The result for the consensus core.
-  package var verdict: Verdict {
-    fault.map { .invalid($0.reason) } ?? .valid
-  }
-}
-
 /// The reason why a batch of claims is invalid.
 public enum BlockFault: Error, Hashable, Sendable, CustomStringConvertible {
   case tooManyClaims(Int)
@@ -172,13 +129,7 @@ public enum BlockFault: Error, Hashable, Sendable, CustomStringConvertible {
     case .claim(_, .budget): InvalidBlock(code: 21, "a claim asks for too much")
     case .claim(_, .repeated): InvalidBlock(code: 22, "it has a claim twice")
     case .claim(_, .conflict): InvalidBlock(code: 23, "two claims spend the same thing")
-    case .claim(_, .ruled(let ruling)):
-      switch ruling.outcome {
-      case .proved: InvalidBlock(code: 24, "all claims are proved")
-      case .refuted: InvalidBlock(code: 25, "a claim is refuted")
-      case .undecided: InvalidBlock(code: 26, "a claim is undecided")
-      case .rejected: InvalidBlock(code: 27, "a claim is rejected")
-      }
+    case .claim(_, .refuted): InvalidBlock(code: 25, "a claim is refuted")
     }
   }
 }

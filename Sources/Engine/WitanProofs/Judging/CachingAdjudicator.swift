@@ -1,16 +1,23 @@
+import Synchronization
 import Witan
 
-/// An adjudicator that caches the rulings of another one.
-package struct CachingAdjudicator: Adjudicator {
+/// Remembers the reproducible rulings of another adjudicator, for replicas that share a process.
+package final class CachingAdjudicator: Adjudicator {
   private let adjudicator: any Adjudicator
-  private let memory: RulingCache
+  private let known: Mutex<Rulings>
 
   package init(_ adjudicator: any Adjudicator, limit: Int = 65_536) {
     self.adjudicator = adjudicator
-    memory = RulingCache(limit: limit)
+    known = Mutex(Rulings(limit: limit))
   }
 
   package func rulings(on claims: [Claim]) -> [Ruling] {
-    memory.rulings(on: claims) { adjudicator.rulings(on: $0) }
+    claims.map { claim in
+      let digest = claim.digest
+      if let ruling = known.withLock({ $0[digest] }) { return ruling }
+      let ruling = adjudicator.rulings(on: [claim]).first ?? .missing
+      if ruling.isReproducible { known.withLock { $0.add(ruling, for: digest) } }
+      return ruling
+    }
   }
 }

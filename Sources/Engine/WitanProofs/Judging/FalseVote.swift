@@ -103,7 +103,7 @@ public struct FalseVote: Equatable, Sendable, CodableAsBytes {
       let index = claims.firstIndex(where: { $0.digest == counterexample.claim }),
       claims[index].isRefuted(by: counterexample.values)
     else { throw .validBlock }
-    return .claim(index, .ruled(Ruling(.refuted("it has a counterexample"))))
+    return .claim(index, .refuted)
   }
 
   /// The claim that the counterexample is meant for.
@@ -127,16 +127,5 @@ public struct FalseVote: Equatable, Sendable, CodableAsBytes {
     vote = try SignedStatement(from: &reader)
     block = try BlockExcerpt(from: &reader)
     counterexample = try reader.readOptional("counterexample")
-  }
-}
-
-extension BlockExaminer {
-  /// A fault that depends neither on a solver nor on the network's budgets.
-  func findFormalFault(in requests: [Request]) -> (fault: BlockFault, indexes: [Int])? {
-    var examiner = asking(Rulings())
-    examiner.rules = ProofRules(claimBudget: .max, blockBudget: .max)
-    let found = examiner.findFault(in: requests)
-    if case .claim(_, .ruled)? = found?.fault { return nil }
-    return found
   }
 }

@@ -6,12 +6,7 @@ import Witan
 /// host therefore records recent votes here and receives the evidence.
 public struct FalseVoteDetector: Sendable {
   /// The number of votes and refused blocks to keep; the oldest are dropped first.
-  public struct Memory: Hashable, Sendable {
-    public var votes = 4_096
-    public var blocks = 16
-
-    public init() {}
-  }
+  static let limits = (votes: 4_096, blocks: 16)
 
   private struct RefusedBlock: Sendable {
     let block: BlockExcerpt
@@ -24,12 +19,11 @@ public struct FalseVoteDetector: Sendable {
     }
   }
 
-  private let memory: Memory
   private var votes: [SignedStatement] = []
   private var oldest = 0
   private var refused: [RefusedBlock] = []
 
-  public init(_ memory: Memory = Memory()) { self.memory = memory }
+  public init() {}
 
   /// Records a verified statement, and returns evidence if it is a vote for a refused block.
   public mutating func record(_ statement: SignedStatement) -> FalseVote? {
@@ -37,27 +31,31 @@ public struct FalseVoteDetector: Sendable {
     if let evidence = refused.compactMap({ $0.evidence(against: statement) }).first {
       return evidence
     }
-    if votes.count < memory.votes {
+    if votes.count < Self.limits.votes {
       votes.append(statement)
     } else {
       votes[oldest] = statement
-      oldest = (oldest + 1) % memory.votes
+      oldest = (oldest + 1) % Self.limits.votes
     }
     return nil
   }
 
   /// Records a refused block, and returns evidence against all replicas that voted for it. Returns
   /// nothing unless the fault can be shown without a solver.
-  public mutating func refuse(_ block: Block, _ examiner: BlockExaminer) -> [FalseVote] {
+  public mutating func refuse(
+    _ block: Block, _ examiner: BlockExaminer, asking adjudicator: some Adjudicator
+  ) -> [FalseVote] {
     guard !refused.contains(where: { $0.block.header.digest == block.digest }),
-      let found = Self.findFault(in: block, examiner)
+      let found = Self.findFault(in: block, examiner, asking: adjudicator)
     else { return [] }
-    if refused.count >= memory.blocks { refused.removeFirst() }
+    if refused.count >= Self.limits.blocks { refused.removeFirst() }
     refused.append(found)
     return votes.compactMap(found.evidence)
   }
 
-  private static func findFault(in block: Block, _ examiner: BlockExaminer) -> RefusedBlock? {
+  private static func findFault(
+    in block: Block, _ examiner: BlockExaminer, asking adjudicator: some Adjudicator
+  ) -> RefusedBlock? {
     if let (_, indexes) = examiner.findFormalFault(in: block.requests) {
       return RefusedBlock(block: BlockExcerpt(block, at: indexes))
     }
@@ -65,7 +63,7 @@ public struct FalseVoteDetector: Sendable {
     var attemptsLeft = 4
     for (index, request) in block.requests.enumerated() {
       let claims = ((try? examiner.claims(of: [request])) ?? []).map(\.claim)
-      for (claim, ruling) in zip(claims, examiner.adjudicator.rulings(on: claims))
+      for (claim, ruling) in zip(claims, adjudicator.rulings(on: claims))
       where ruling.isRefuted && attemptsLeft > 0 {
         attemptsLeft -= 1
         guard claim.isRefuted(by: ruling.counterexample) else { continue }

@@ -136,5 +136,18 @@ public struct Solver: ~Copyable {
   }
 
   /// The context's resource counter.
-  public var resources: UInt64 { SolverStatistics.resources(of: raw, in: context) }
+  public var resources: UInt64 {
+    let statistics = Z3_solver_get_statistics(context.raw, raw)
+    Z3_stats_inc_ref(context.raw, statistics)
+    defer { Z3_stats_dec_ref(context.raw, statistics) }
+    for index in 0..<Z3_stats_size(context.raw, statistics)
+    where Z3_stats_is_uint(context.raw, statistics, index) {
+      if let name = Z3_stats_get_key(context.raw, statistics, index),
+        String(cString: name) == "rlimit count"
+      {
+        return UInt64(Z3_stats_get_uint_value(context.raw, statistics, index))
+      }
+    }
+    return 0
+  }
 }

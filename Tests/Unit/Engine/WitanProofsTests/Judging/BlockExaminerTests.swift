@@ -12,50 +12,28 @@ struct BlockExaminerTests {
 
     func rulings(on claims: [Claim]) -> [Ruling] {
       asked.withLock { $0 += claims.count }
-      return Judge().rulings(on: claims)
+      return claims.map { Ruling($0.title == "large" ? .rejected(.outOfMemory) : .proved) }
     }
   }
 
   private let authority = SimulatedAuthority(seed: 1)
   private let chain = SHA256.hash([7])
-  private let adjudicator = CountingAdjudicator()
 
   private var examiner: BlockExaminer {
     BlockExaminer(
       rules: ProofRules(claimBudget: 1_000, blockBudget: 2_500), chain: chain,
-      scheme: .simulated(authority),
-      adjudicator: adjudicator)
+      scheme: .simulated(authority))
   }
 
   private func claim(
-    _ title: String, _ script: String = "(assert false)", budget: UInt32 = 500, spends: [Spend] = []
+    _ title: String, budget: UInt32 = 500, spends: [Spend] = []
   ) throws -> SignedClaim {
-    let claim = try Claim(title, script: Array(script.utf8), budget: budget, spends: spends)
+    let claim = try Claim(
+      title, script: Array("(assert false)".utf8), budget: budget, spends: spends)
     return SignedClaim(claim, author: authority.signer(1), chain: chain)
   }
 
-  private func fault(_ claims: [SignedClaim]) -> BlockFault? { examiner.examine(claims).fault }
-
-  @Test func `a block of proved claims is valid, and its difficulty is their sum`() throws {
-    let examination = try examiner.examine([claim("a"), claim("b", "(assert (= 1 2))")])
-    #expect(examination.fault == nil)
-    #expect(examination.verdict == .valid)
-    #expect(examination.difficulty == examination.rulings.map(\.difficulty).reduce(0, +))
-    #expect(examination.difficulty > 0)
-    #expect(examiner.examine([]).verdict == .valid)
-  }
-
-  @Test func `a claim that isn't proved makes the block invalid`() throws {
-    for (script, word) in [("(assert true)", "refuted"), ("(assert", "rejected")] {
-      let found = try fault([claim("a"), claim("b", script)])
-      guard case .claim(1, .ruled(let ruling)) = found else {
-        Issue.record("\(String(describing: found))")
-        continue
-      }
-      #expect(ruling.outcome.word == word)
-    }
-    #expect(try examiner.examine([claim("a"), claim("b", "(assert true)")]).difficulty == 0)
-  }
+  private func fault(_ claims: [SignedClaim]) -> BlockFault? { examiner.screen(claims) }
 
   @Test func `faults that don't need the solver are found without it`() throws {
     let coin = Spend(owner: authority.signer(1).publicKey, thing: SHA256.hash([1]))
@@ -73,7 +51,7 @@ struct BlockExaminerTests {
         == .claim(2, .conflict(with: 0, over: coin)))
     let elsewhere = SignedClaim(try claim("a").claim, author: authority.signer(1))
     #expect(fault([elsewhere]) == .claim(0, .unsigned(elsewhere.author)))
-    #expect(adjudicator.asked.withLock { $0 } == 0)
+    #expect(try fault([claim("a", spends: [coin]), claim("b")]) == nil)
   }
 
   @Test func `operations of requests contain claims`() throws {
@@ -84,13 +62,12 @@ struct BlockExaminerTests {
         height: 1, previous: .zero, proposer: 0, timestamp: 1, epoch: 0, requests: [request])
     }
     let claims = try [claim("a"), claim("b")]
-    #expect(examiner.examine(requests: block(claims.map(\.encoded)).requests).verdict == .valid)
-    let rubbish = examiner.examine(requests: block([claims[0].encoded, [1, 2, 3]]).requests)
-    guard case .claim(1, .malformed)? = rubbish.fault else {
-      Issue.record("\(rubbish)")
+    #expect(try examiner.claims(of: block(claims.map(\.encoded)).requests) == claims)
+    let rubbish = examiner.findFormalFault(in: block([claims[0].encoded, [1, 2, 3]]).requests)
+    guard case .claim(1, .malformed)? = rubbish?.fault else {
+      Issue.record("\(String(describing: rubbish))")
       return
     }
-    #expect(rubbish.verdict != .valid)
   }
 
   @Test func `the self-test refuses a solver that proves everything, or nothing`() {
@@ -105,13 +82,13 @@ struct BlockExaminerTests {
   @Test func `a cache keeps reproducible rulings and drops the oldest`()
     throws
   {
-    let cache = RulingCache(limit: 2)
-    let claims = try ["a", "b", "c"].map { try claim($0).claim }
-    let ruling = Ruling(.proved, resources: 5, size: 3)
-    cache.keep([ruling, Ruling(.rejected(.outOfMemory))], on: claims)
-    #expect(cache.known(claims) == [ruling, nil, nil])
-    cache.keep([ruling, ruling], on: Array(claims[1...]))
-    #expect(cache.known(claims) == [nil, ruling, ruling])
+    let counter = CountingAdjudicator()
+    let cache = CachingAdjudicator(counter, limit: 2)
+    let counts = try ["a", "a", "large", "large", "b", "c", "b", "a"].map { title in
+      _ = try cache.rulings(on: [claim(title).claim])
+      return counter.asked.withLock { $0 }
+    }
+    #expect(counts == [1, 1, 2, 3, 4, 5, 5, 6])
   }
 
   @Test func `rulings can be encoded and decoded`() throws {

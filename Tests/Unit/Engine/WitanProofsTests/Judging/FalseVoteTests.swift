@@ -18,8 +18,7 @@ struct FalseVoteTests {
         Member(id: ReplicaID(UInt32($0)), key: authority.signer(UInt64($0)).publicKey)
       })
     examiner = BlockExaminer(
-      rules: ProofRules(), chain: genesis.digest, scheme: .simulated(authority),
-      adjudicator: Judge())
+      rules: ProofRules(), chain: genesis.digest, scheme: .simulated(authority))
   }
 
   private func block(_ script: String) throws -> Block {
@@ -53,11 +52,7 @@ struct FalseVoteTests {
       let read = try FalseVote(decoding: evidence.encoded)
       #expect(read == evidence)
       #expect(read.culprit == 2)
-      guard case .claim(0, .ruled(let ruling)) = try read.verify(by: verifier, examiner) else {
-        Issue.record("unexpected fault")
-        return
-      }
-      #expect(ruling.outcome.word == "refuted")
+      #expect(try read.verify(by: verifier, examiner) == .claim(0, .refuted))
     }
   }
 
@@ -93,9 +88,9 @@ struct FalseVoteTests {
     var detector = FalseVoteDetector()
     let signed = vote(.prepare, for: refused, by: 1).vote
     _ = detector.record(signed)
-    let found = detector.refuse(refused, examiner)
+    let found = detector.refuse(refused, examiner, asking: Judge())
     #expect(found.count == (isEvidence ? 1 : 0))
-    for evidence in found { _ = try evidence.verify(by: verifier, examiner.asking(Rulings())) }
+    for evidence in found { _ = try evidence.verify(by: verifier, examiner) }
     #expect(fault(FalseVote(vote: signed, block: BlockExcerpt(refused, at: [0]))) == .validBlock)
   }
 
@@ -118,16 +113,18 @@ struct FalseVoteTests {
   @Test func `evidence contains only the requests that are to blame`() throws {
     let (good, bad) = ("(assert false)", "(assert true)")
     let refuted = try block(of: [[good, good], [good], [good, bad], [good]])
-    #expect(examiner.findFault(in: refuted.requests)?.indexes == [2])
+    var detector = FalseVoteDetector()
+    _ = detector.record(vote(.prepare, for: refuted, by: 1).vote)
+    #expect(detector.refuse(refuted, examiner, asking: Judge()).map(\.block.indexes) == [[2]])
     let coin = Spend(owner: authority.signer(9).publicKey, thing: SHA256.hash([1]))
     let conflicting = try block(of: [[good], [good]], spends: [coin])
-    #expect(examiner.findFault(in: conflicting.requests)?.indexes == [0, 1])
+    #expect(examiner.findFormalFault(in: conflicting.requests)?.indexes == [0, 1])
     let rubbish = Request(
       number: 7, expiry: 9, operations: [[1, 2, 3]], signer: authority.signer(9),
       chain: genesis.digest)
     let unreadable = try block(of: [[good], [good]]).requests + [rubbish]
-    #expect(examiner.findFault(in: unreadable)?.indexes == [2])
-    #expect(try examiner.findFault(in: block(of: [[good]]).requests) == nil)
+    #expect(examiner.findFormalFault(in: unreadable)?.indexes == [2])
+    #expect(try examiner.findFormalFault(in: block(of: [[good]]).requests) == nil)
   }
 
   @Test func `an excerpt can be decoded only if it matches the block's header`() throws {
@@ -157,22 +154,22 @@ struct FalseVoteTests {
     let late = vote(.prepare, for: invalid, by: 1).vote
     var watch = FalseVoteDetector()
     #expect(watch.record(early) == nil)
-    #expect(watch.refuse(invalid, examiner).map(\.culprit) == [0])
-    #expect(watch.refuse(invalid, examiner).isEmpty, "it is reported once")
+    #expect(watch.refuse(invalid, examiner, asking: Judge()).map(\.culprit) == [0])
+    #expect(watch.refuse(invalid, examiner, asking: Judge()).isEmpty, "it is reported once")
     #expect(watch.record(late)?.culprit == 1)
     #expect(watch.record(vote(.commit, for: invalid, by: 2).vote) == nil)
-    #expect(try watch.refuse(block("(assert false)"), examiner).isEmpty, "its claims hold")
-    var memory = FalseVoteDetector.Memory()
-    (memory.votes, memory.blocks) = (2, 1)
-    var small = FalseVoteDetector(memory)
-    #expect(small.record(early) == nil)
-    for sequence in UInt64(1)...2 {
-      let other = vote(
-        .prepare, for: try block("(assert (= 1 1))"), by: 3, sequence: SequenceNumber(sequence))
-      #expect(small.record(other.vote) == nil)
+    #expect(
+      try watch.refuse(block("(assert false)"), examiner, asking: Judge()).isEmpty,
+      "its claims hold")
+    var full = FalseVoteDetector()
+    #expect(full.record(early) == nil)
+    let other = try vote(.prepare, for: block("(assert false)"), by: 3).vote
+    for _ in 0..<FalseVoteDetector.limits.votes { _ = full.record(other) }
+    #expect(full.refuse(invalid, examiner, asking: Judge()).isEmpty, "the vote was forgotten")
+    for number in 0..<FalseVoteDetector.limits.blocks {
+      #expect(full.record(late) != nil)
+      _ = try full.refuse(block("(assert (>= \(number) 0))"), examiner, asking: Judge())
     }
-    #expect(small.refuse(invalid, examiner).isEmpty, "the vote was forgotten")
-    #expect(try small.refuse(block("(assert (= 2 2))"), examiner).isEmpty)
-    #expect(small.record(late) == nil, "the refusal was forgotten")
+    #expect(full.record(late) == nil, "the refusal was forgotten")
   }
 }

@@ -18,8 +18,7 @@ struct ProofPoolTests {
   private func pool(lanes: Int = 2) throws -> ProofPool {
     ProofPool(
       .processes(executable: try #require(workerExecutable), arguments: ["judge-worker"]),
-      lanes: lanes,
-      cached: 1)
+      lanes: lanes)
   }
 
   private func claim(_ number: Int, _ script: String = "", budget: UInt32 = 100_000) throws -> Claim
@@ -217,7 +216,7 @@ struct ProofPoolTests {
       _ = Judge().rulings(on: Array(claims.prefix(1)))
       FreedMemory.giveBack()
       let before = Self.resident("self")
-      let pool = ProofPool(.none, lanes: 4, cached: 1)
+      let pool = ProofPool(.none, lanes: 4)
       let areProved = pool.rulings(on: claims).allSatisfy(\.isProved)
       #expect(areProved)
       #expect(Self.fallsTo("self", to: before + 8))
@@ -231,16 +230,12 @@ struct ProofPoolTests {
     #expect(pool.workers == [worker], "it goes on after its rest")
   }
 
-  @Test func `rulings are cached`() throws {
-    let pool = ProofPool(
-      .processes(executable: try #require(workerExecutable), arguments: ["judge-worker"]), lanes: 1)
+  @Test func `a worker that dies while it is idle is replaced`() throws {
+    let pool = try pool(lanes: 1)
     let first = try pool.rulings(on: [claim(1)])
     let worker = try #require(pool.workers.first)
     kill(worker, SIGKILL)
     #expect(try pool.rulings(on: [claim(1)]) == first)
-    #expect(
-      pool.workers == [worker], "the ruling came from the cache: the dead worker wasn't noticed")
-    #expect(try pool.rulings(on: [claim(2)]).first?.isProved == true)
     #expect(pool.workers != [worker])
   }
 }
