@@ -174,6 +174,19 @@ struct ProofTests {
     }
   }
 
+  @Test(.cases(100)) func `a refusal isn't final if a larger claim budget lifts it`() {
+    property { draw in
+      var application = try ClaimApplication()
+      let word = draw.pick(Self.words) ?? "proved"
+      let claim = try application.claim("\(word) 1", budget: draw.integer(in: 1...2_000))
+      let offer = Question.offer(application.request([claim]))
+      guard case .declined(_, _, let isFinal)? = application.respond(to: offer) else { return }
+      application.host.parameters.claimBudget = 2_000
+      guard case .proved? = application.respond(to: offer) else { return }
+      try expect(!isFinal)
+    }
+  }
+
   @Test(.cases(100)) func `P25 the most difficult proof is proposed first`() {
     property { draw in
       var application = try ClaimApplication()

@@ -46,6 +46,7 @@ extension Ledger.Rules: ProofPolicy {
     if let fault = examiner.jointFault(in: [request])
       ?? examiner.screen(operations.compactMap(\.claim))
     {
+      if case .claim(_, .budget) = fault { return .refusal("\(fault)", isFinal: false) }
       return .refusal("\(fault)")
     }
     let disputed = operations.compactMap { $0.falseVote?.disputedClaim(examiner) }
