@@ -39,14 +39,15 @@ final class NodeFixture: Sendable {
       name: "local",
       members: keys.map(\.publicKey), running: application,
       administrators: [administrator.publicKey], parameters: parameters)
-    var template = Array("/tmp/witan-XXXXXX\0".utf8.map { CChar(bitPattern: $0) })
-    folder = String(cString: try #require(mkdtemp(&template)))
+    folder = try TextFile.makeFolder(below: "/tmp")
     addresses = Dictionary(
       uniqueKeysWithValues: try (0..<count).map {
         (ReplicaID(UInt32($0)), Address(host: "127.0.0.1", port: try Self.freePort()))
       })
     for id in addresses.keys { try DataFolder.create("\(folder)/\(id)") }
   }
+
+  deinit { TextFile.deleteFolder(folder) }
 
   private static let ports = Atomic(Int(getpid()) * 200)
 
