@@ -25,7 +25,7 @@ extension ClientSession {
     /// be the latest state, but is never older than one that the session has seen.
     case certified(since: SequenceNumber)
     /// Equal answers of a quorum, from one certified state after `since` or later. It is
-    /// unanswered if their latest certified states differ.
+    /// unanswered if a correct member refuses it.
     case attested(since: SequenceNumber)
   }
 

@@ -14,8 +14,8 @@ extension ClientSession {
   /// A read in progress.
   struct PendingRead: Sendable {
     enum Kind: Sendable {
-      /// An attested read, too.
       case fast(Agreement, MemberTally<AnswerContent>)
+      case attested(Attestations)
       case certified
       /// The session's own query, for the lineage in its answer.
       case lineage
@@ -38,11 +38,9 @@ extension ClientSession {
     var askedAgain: [ReplicaID] = []
     var refusal: Refusal?
 
-    var isFast: Bool {
-      if case .fast = kind { true } else { false }
+    var needsQuorum: Bool {
+      if case .certified = query.mode { false } else { true }
     }
-
-    var isAttested: Bool { isFast && query.mode != .fast }
 
     var isLineage: Bool {
       if case .lineage = kind { true } else { false }
@@ -68,12 +66,12 @@ extension ClientSession {
       reads.append(pending)
       setDeadline(ofReadAt: reads.count - 1)
     case .attested(let since):
-      let pending = PendingRead(
-        tag: tag, query: query(.attested(since: since), question),
-        kind: .fast(.sameState, MemberTally(peers: members.count)), askedAt: now)
-      effects.append(.askAll(pending.query))
-      reads.append(pending)
-      setDeadline(ofReadAt: reads.count - 1)
+      let answers = Attestations(peers: members.count, repeatsAt: now)
+      reads.append(
+        PendingRead(
+          tag: tag, query: query(.attested(since: since), question), kind: .attested(answers),
+          askedAt: now))
+      ask(for: answers, readAt: reads.count - 1, into: &effects)
     case .certified(let since):
       // Never older than what was already shown: certified reads don't go back in time.
       let since = max(since, light.latest?.sequence ?? 0)
@@ -101,16 +99,18 @@ extension ClientSession {
 
   private mutating func setDeadline(ofReadAt index: Int) {
     let rounds = reads[index].attempts / UInt64(max(1, members.count))
-    // An attested answer may be long, and has no second round.
-    let least = reads[index].isAttested ? Micros(options.timeout) : 0
-    reads[index].deadline = now + max(least, pacing.wait(after: rounds))
+    reads[index].deadline = now + pacing.wait(after: rounds)
   }
 
   mutating func timeOut(readAt index: Int, into effects: inout [Effect]) {
-    if reads[index].isFast {
+    switch reads[index].kind {
+    case .fast:
       giveUp(readAt: index, into: &effects)
       followEpochsIfUnconfirmed(into: &effects)
-    } else {
+    case .attested(let answers):
+      ask(for: answers, readAt: index, into: &effects)
+      if now >= answers.repeatsAt { followEpochsIfUnconfirmed(into: &effects) }
+    case .certified, .lineage:
       if let asked = reads[index].asked { slowMembers.insert(asked) }
       askNext(at: index, into: &effects)
     }
@@ -142,9 +142,30 @@ extension ClientSession {
     switch reads[index].kind {
     case .fast(let agreement, let tally):
       count(answer, readAt: index, agreement, tally, into: &effects)
+    case .attested(let answers): count(answer, readAt: index, among: answers, into: &effects)
     case .certified: receiveCertified(answer, readAt: index, into: &effects)
     case .lineage: receiveLineage(answer, readAt: index, into: &effects)
     }
+  }
+
+  /// Nil unless a present member has signed this answer to a fast or attested read.
+  private mutating func verifySigner(of answer: Answer, into effects: inout [Effect]) -> Seat? {
+    let statement = answer.statement
+    // Correct replicas add no epoch changes here, and they would have to be followed before the
+    // signature is checked.
+    guard answer.body.certification == nil, answer.body.lineage.isEmpty else { return nil }
+    guard statement.epoch == light.epoch else {
+      if statement.epoch > light.epoch { followEpochs(asking: answer.signer, into: &effects) }
+      return nil
+    }
+    let verified: Verified<Answer>
+    do { verified = try light.verifier.verify(answer) } catch {
+      effects.append(.report(answer.signer, .answer(error)))
+      return nil
+    }
+    guard let seat = verified.seat else { return nil }
+    executed.record(statement.sequence, of: seat, members: members)
+    return seat
   }
 
   // MARK: Fast reads
@@ -163,23 +184,7 @@ extension ClientSession {
     _ tally: MemberTally<AnswerContent>, into effects: inout [Effect]
   ) {
     let statement = answer.statement
-    // Correct replicas add no epoch changes here, and they would have to be followed before the
-    // signature is checked.
-    guard answer.body.certification == nil, answer.body.lineage.isEmpty else { return }
-    guard statement.epoch == light.epoch else {
-      if statement.epoch > light.epoch { followEpochs(asking: answer.signer, into: &effects) }
-      return
-    }
-    let verified: Verified<Answer>
-    do { verified = try light.verifier.verify(answer) } catch {
-      effects.append(.report(answer.signer, .answer(error)))
-      return
-    }
-    guard let seat = verified.seat else { return }
-    executed.record(statement.sequence, of: seat, members: members)
-    guard !reads[index].isAttested else {
-      return count(attested: answer, of: seat, readAt: index, tally, into: &effects)
-    }
+    guard let seat = verifySigner(of: answer, into: &effects) else { return }
     let isOld = statement.sequence < reads[index].seen
     let content = isOld ? .nothing(seat) : content(of: answer, by: seat, agreement)
     if case .refused(let refusal) = answer.body.outcome { reads[index].refusal = refusal }
@@ -232,38 +237,6 @@ extension ClientSession {
     }
   }
 
-  /// Fewer than a quorum aren't enough: a faulty member and one stolen, retired key could then
-  /// deceive a client that knows only an earlier epoch.
-  private mutating func count(
-    attested answer: Answer, of seat: Seat, readAt index: Int, _ tally: MemberTally<AnswerContent>,
-    into effects: inout [Effect]
-  ) {
-    let sequence = answer.statement.sequence
-    let hadQuorum = members.quorum.isReached(by: tally.heard)
-    var tally = tally
-    var content = AnswerContent.result(answer.statement.digest, after: sequence)
-    if case .refused(let refusal) = answer.body.outcome {
-      reads[index].refusal = refusal
-      content = refusal == .forbidden ? .forbidden : .refused
-    } else if case .attested(let since) = reads[index].query.mode, sequence < since {
-      content = .nothing(seat)
-    }
-    let power = tally.record(content, of: seat, members: members)
-    reads[index].kind = .fast(.sameState, tally)
-    if case .result = content, case .result(let bytes) = answer.body.outcome,
-      members.quorum.isReached(by: power)
-    {
-      finish(readAt: index, .success(Success(bytes: bytes, block: sequence)), into: &effects)
-    } else if content == .forbidden, members.quorum.isReached(by: power) {
-      finish(readAt: index, .failure(.forbidden), into: &effects)
-    } else if members.quorum.isReached(by: power) || !tally.canAgree(members.quorum) {
-      giveUp(readAt: index, into: &effects)
-    } else if !hadQuorum, members.quorum.isReached(by: tally.heard) {
-      // The others may be silent: they get as long again.
-      reads[index].deadline = now + max(Micros(options.minimumTimeout), now - reads[index].askedAt)
-    }
-  }
-
   private func content(of answer: Answer, by seat: Seat, _ agreement: Agreement) -> AnswerContent {
     let sequence = answer.statement.sequence
     if answer.body.outcome == .refused(.forbidden) { return .forbidden }
@@ -275,6 +248,54 @@ extension ClientSession {
   /// Ends a read without an answer.
   mutating func giveUp(readAt index: Int, into effects: inout [Effect]) {
     finish(readAt: index, .failure(.unanswered(reads[index].refusal)), into: &effects)
+  }
+
+  // MARK: Attested reads
+
+  private mutating func ask(
+    for answers: Attestations, readAt index: Int, into effects: inout [Effect]
+  ) {
+    var answers = answers
+    let answered = answers.takeAnswered()
+    if now >= answers.repeatsAt {
+      effects.append(.askAll(reads[index].query))
+      // An answer may be long, and take more time than a request.
+      answers.repeatsAt = now + max(Micros(options.timeout), pacing.wait(after: 0))
+    } else {
+      for seat in answered { effects.append(.ask(reads[index].query, members[seat].id)) }
+    }
+    reads[index].kind = .attested(answers)
+    reads[index].deadline = answers.repeatsAt
+  }
+
+  /// Fewer than a quorum aren't enough: a faulty member and one stolen, retired key could then
+  /// deceive a client that knows only an earlier epoch.
+  private mutating func count(
+    _ answer: Answer, readAt index: Int, among answers: Attestations, into effects: inout [Effect]
+  ) {
+    guard let seat = verifySigner(of: answer, into: &effects) else { return }
+    let sequence = answer.statement.sequence
+    var content = AnswerContent.result(answer.statement.digest, after: sequence)
+    if case .refused(let refusal) = answer.body.outcome {
+      reads[index].refusal = refusal
+      content = refusal == .forbidden ? .forbidden : .refused
+    } else if case .attested(let since) = reads[index].query.mode, sequence < since {
+      content = .refused
+    }
+    var answers = answers
+    answers.record(content, of: seat)
+    reads[index].kind = .attested(answers)
+    let quorum = members.quorum
+    let isAgreed = quorum.isReached(by: answers.power(among: members) { $0.contains(content) })
+    if isAgreed, case .result = content, case .result(let bytes) = answer.body.outcome {
+      finish(readAt: index, .success(Success(bytes: bytes, block: sequence)), into: &effects)
+    } else if isAgreed, content == .forbidden {
+      finish(readAt: index, .failure(.forbidden), into: &effects)
+    } else if quorum.includesCorrect(answers.power(among: members) { $0.last == .refused }) {
+      giveUp(readAt: index, into: &effects)
+    } else if quorum.isReached(by: answers.power(among: members) { !$0.isEmpty }) {
+      reads[index].deadline = min(reads[index].deadline, now + Micros(options.minimumTimeout))
+    }
   }
 
   // MARK: Certified reads

@@ -219,7 +219,7 @@ package struct ClientSession: Sendable {
       outstanding.tally = ReplyTally(for: outstanding.request, among: members, in: light.epoch)
       phase = .requesting(outstanding)
     }
-    for index in reads.indices.reversed() where reads[index].isFast {
+    for index in reads.indices.reversed() where reads[index].needsQuorum {
       giveUp(readAt: index, into: &effects)
     }
     if case .idle = phase { return }

@@ -27,7 +27,39 @@ struct ClientReadTests {
     client.receive(.result([7]), to: query, at: 9, from: [1, 2, 2])
     #expect(client.finished.isEmpty && query?.mode == .attested(since: 8))
     client.receive(.result([7]), to: query, at: doAgree ? 9 : 10, from: [3])
-    #expect(client.finished[1] == (doAgree ? .result([7], at: 9) : .failure(.unanswered(nil))))
+    #expect(client.finished[1] == (doAgree ? .result([7], at: 9) : nil))
+  }
+
+  /// There is a checkpoint every 100 ms. r2 gets each query late, and r3 is silent or lies.
+  @Test(arguments: [150, 400, 3_000] as [UInt64], [false, true])
+  func `an attested read ends although a needed member is always some checkpoints ahead`(
+    delay: UInt64, hasLiar: Bool
+  ) throws {
+    var client = try ClientHarness()
+    client.handle(.read(tag: 1, question: [5], .attested(since: 1)))
+    let query = client.query?.query
+    var arrivals: [(time: Micros, member: ReplicaID)] = []
+    func send(to member: ReplicaID) {
+      guard member != 3 || hasLiar else { return }
+      arrivals.append((client.now + .milliseconds(member == 2 ? delay : 1), member))
+    }
+    while client.finished.isEmpty, client.now < .milliseconds(3 * delay) {
+      for case .askAll in client.effects { client.network.ids.forEach(send) }
+      for case .ask(let asked, let member) in client.effects where asked == query {
+        send(to: member)
+      }
+      if let index = arrivals.firstIndex(where: { $0.time <= client.now }) {
+        let member = arrivals.remove(at: index).member
+        let block = SequenceNumber(1 + client.now.rawValue / 100_000)
+        client.receive(
+          .result(member == 3 ? [] : block.encoded), to: query, at: block, from: [member])
+      } else {
+        client.now = client.now + .milliseconds(1)
+        client.handle(.alarm)
+      }
+    }
+    let result = try #require(client.finished[1]).get()
+    #expect(result.bytes == result.block.encoded)
   }
 
   @Test("A read ends when a quorum forbids its key", arguments: [false, true])
