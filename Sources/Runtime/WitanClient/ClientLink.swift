@@ -112,6 +112,12 @@ final class ClientLink: @unchecked Sendable {
     return light
   }
 
+  /// Continues from a recent checkpoint, if no client had news for the trusting period.
+  func renewTrust(with recent: LightClient) {
+    light.timeOfDay = recent.timeOfDay
+    if light.isExpired { share(recent) }
+  }
+
   func send(_ frame: [UInt8], to replica: ReplicaID, for client: PublicKey?, lane: UInt64 = 0) {
     if client != nil { credit[replica] = min(4_096, credit[replica, default: 0] + 4) }
     if let carrier { return carrier.send(frame, replica) }

@@ -47,6 +47,13 @@ package final class SharedLink: Sendable {
     }
   }
 
+  package func renewTrust(from checkpoint: TrustedCheckpoint) {
+    let recent = LightClient(
+      genesis: genesis, from: checkpoint, timeOfDay: SystemClock.timeOfDay,
+      scheme: .remembered(Self.verified))
+    submit { [link] in link.renewTrust(with: recent) }
+  }
+
   /// Runs work on the link's thread, which starts with the first call.
   func submit(_ work: @escaping @Sendable () -> Void) {
     link.loop.submit(work)

@@ -61,7 +61,7 @@ extension ClientSession {
       let pending = PendingRead(
         tag: tag, query: query(.fast, question),
         kind: .fast(agreement, MemberTally(peers: members.count)),
-        seen: max(executed.floor, light.latest?.sequence ?? 0))
+        seen: max(executed.floor, light.latest?.sequence ?? 0), askedAt: now)
       effects.append(.askAll(pending.query))
       reads.append(pending)
       setDeadline(ofReadAt: reads.count - 1)
@@ -120,6 +120,7 @@ extension ClientSession {
     readAt index: Int, _ completion: Completion, into effects: inout [Effect]
   ) {
     let read = reads.remove(at: index)
+    if read.needsQuorum, case .success = completion { confirmMembers(askedAt: read.askedAt) }
     if !read.isLineage { effects.append(.finished(tag: read.tag, completion)) }
   }
 

@@ -206,8 +206,7 @@ extension ClientSession {
   ) {
     executed.raise(to: sequence)
     confirmedAt = now
-    // A reply can't be older than its request.
-    light.confirm(at: light.timeOfDay - Duration(now - pacing.sentAt))
+    confirmMembers(askedAt: pacing.sentAt)
     pacing.recordAnswered(isProbe: false, at: now)
     switch outcome {
     case .result(let bytes):

@@ -192,6 +192,11 @@ package struct ClientSession: Sendable {
 
   // MARK: Epochs
 
+  /// A quorum has answered, so the members were still in office when they were asked.
+  mutating func confirmMembers(askedAt: Micros) {
+    light.confirm(at: light.timeOfDay - Duration(now - askedAt))
+  }
+
   /// Takes over what another client with the same settings has verified.
   package mutating func catchUp(
     with other: LightClient, at now: Micros, into effects: inout [Effect]

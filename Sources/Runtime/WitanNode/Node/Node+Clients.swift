@@ -21,6 +21,7 @@ extension Node {
       }
     }
     return try clients.withLock { clients in
+      if let own { clients.link?.renewTrust(from: own) }
       if let client = clients.entries[key.publicKey]?.client { return client }
       let link = try clients.link ?? makeLink(ownCheckpoint: own)
       clients.link = link

@@ -83,6 +83,18 @@ struct TrustFaults {
     #expect(client.epoch == 2)
   }
 
+  @Test(arguments: [ClientSession.Read.fast(), .attested(since: 0)], [2, 3])
+  func `the answers of a quorum renew a session's trust`(read: ClientSession.Read, count: Int) {
+    var client = ClientHarness(network)
+    for tag in UInt64(1)...3 {
+      client.handle(.read(tag: tag, question: [1], read))
+      #expect((client.query == nil) == (tag == 3 && count < 3))
+      client.receive(
+        .result([7]), to: client.query?.query, at: 8, from: Array(network.ids.prefix(count)))
+      client.now = client.now + Self.day * 10
+    }
+  }
+
   // Red if a session trusts the members that it knew before.
   @Test("F67: a session without news for the trusting period ends its requests")
   func f67Sessions() throws {
