@@ -81,11 +81,17 @@ public protocol BlockPolicy: ReplicatedApplication {
 }
 
 /// An application that chooses the network's members, for example by their stakes.
+///
+/// Make it a ``BlockPolicy`` too, because it has two duties. When ``BlockInput/hasAppointedMembers``
+/// is true, take over those members: otherwise your next choice could bring a stolen key back. And
+/// stop naming a newcomer that stays among the ``BlockInput/awaitedMembers``: each choice waits for
+/// all its newcomers.
 public protocol MembershipPolicy: ReplicatedApplication {
   /// The members that the application wants. After nil or a throw, its last choice stays. A network
   /// with an ``Parameters/epochLength`` asks at each checkpoint. A new choice takes effect like an
   /// approved one, once its nodes are ready: see ``Governance``. A newcomer with a follower's ID
   /// and another key stays among the ``BlockInput/awaitedMembers`` until that follower is removed.
+  /// A choice that follows an approved change, such as an upgrade, waits until that has taken effect.
   func nextMembers(in state: Snapshot) throws -> [Member]?
 }
 

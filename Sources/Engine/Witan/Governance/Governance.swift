@@ -201,11 +201,13 @@ public struct Governance: Hashable, Codable, Sendable {
     _ named: [Member], at sequence: SequenceNumber
   ) throws(ImpossibleMembership) {
     let digest = SHA256.hash(named.flatMap(\.encoded))
-    guard digest != choice, !hasChanged, isChoicePending || pending?.members == nil else { return }
+    guard digest != choice, !hasChanged, isChoicePending || pending == nil else { return }
     choice = digest
     var changed = self
     try changed.prepare(named, under: pending?.parameters ?? parameters)
     changed.isChoicePending = changed.pending?.members != nil
+    // Stakes may change faster than nodes can report.
+    if changed.isChoicePending { changed.ready = ready.filter(named.map(\.key).contains) }
     self = changed
     plan(at: sequence)
   }
@@ -238,8 +240,16 @@ public struct Governance: Hashable, Codable, Sendable {
     if pending != before { ready = [] }
   }
 
+  /// What a node names when it reports that it is ready. A report for the application's choice also
+  /// counts for its later ones, while the present members and the pending parameters stay.
+  package var readinessDigest: Digest? {
+    var subject = pending
+    if isChoicePending { subject?.members = members.members }
+    return subject?.encodedDigest
+  }
+
   mutating func recordReady(_ key: PublicKey, for digest: Digest) {
-    guard digest == pending?.encodedDigest, clashingLearners.isEmpty else { return }
+    guard digest == readinessDigest, clashingLearners.isEmpty else { return }
     if awaited.contains(where: { $0.key == key }) { ready.append(key) }
   }
 

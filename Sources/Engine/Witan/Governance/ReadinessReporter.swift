@@ -6,7 +6,9 @@ struct ReadinessReporter: Sendable {
 
   /// The request to send in this round. It is repeated in some rounds, since it may be lost.
   mutating func nextReport(of replica: Replica, in sessions: SessionTable) -> Request? {
-    guard let pending = sessions.governance.pending else {
+    guard let pending = sessions.governance.pending,
+      let digest = sessions.governance.readinessDigest
+    else {
       report = nil
       return nil
     }
@@ -17,7 +19,7 @@ struct ReadinessReporter: Sendable {
       pending.parameters.missingSupport(ofRevision: replica.revision) == nil,
       (revisions + [Int(replica.parameters.revision)]).contains(Int(pending.parameters.revision))
     else { return nil }
-    let operations = [Directive.ready(pending.encodedDigest).operation]
+    let operations = [Directive.ready(digest).operation]
     if let report, report.operations.elementsEqual(operations),
       sessions.judge(report, at: replica.executed.next) == .run
     {

@@ -6,7 +6,8 @@ import Witan
 /// - A change is adopted exactly when most present administrators, or a quorum of members, approve it. Only
 ///   the application's choice of members needs no approval, and it displaces no approved one.
 /// - It takes effect only at a planned end, which is a window ahead and never moves.
-/// - By then each new member and a quorum of the next members are ready for this very change.
+/// - By then each new member and a quorum of the next members are ready for this very change. The
+///   application's successive choices count as one.
 /// - An upgrade also needs a quorum of the present members to be ready.
 /// - No earlier value returns, because clients accept equal answers from different states.
 /// - Parameters stay valid, and those on which data depends never fall.
@@ -37,7 +38,7 @@ struct GovernanceModel: Sendable {
     let bytes = Array(request.operations[0].dropFirst(Directive.prefix.count))
     switch try? CBOR.decodeStrictly(Directive.self, from: bytes) {
     case .ready(let digest):
-      if digest == expected?.pending?.encodedDigest { ready.insert(request.client) }
+      if digest == expected?.readinessDigest { ready.insert(request.client) }
     case .approve(.permit(let keys)) where permitted.isSuperset(of: keys),
       .approve(.revoke(let keys)) where permitted.isDisjoint(with: keys):
       break
@@ -95,8 +96,8 @@ struct GovernanceModel: Sendable {
       && actual.pending?.members != before.pending?.members
       && actual.pending?.parameters ?? actual.parameters == before.pending?.parameters
         ?? before.parameters
-      && (before.isChoicePending || before.pending?.members == nil)
-    if isChoice { ready = [] }
+      && (before.isChoicePending || before.pending == nil)
+    if isChoice, actual.pending?.members == nil { ready = [] }
     if actual.approvers != approvals.map(\.key) || actual.administrators != before.administrators
       || actual.isRestricted != before.isRestricted
       || actual.followers != before.followers && !mayEnd

@@ -32,7 +32,7 @@ private struct GovernanceTests {
   /// The voting powers after an epoch in which these members were ready.
   private mutating func powers(afterReady keys: UInt64...) throws -> [VotingPower] {
     for key in keys {
-      governance.recordReady(Self.key(key), for: governance.pending?.encodedDigest ?? .zero)
+      governance.recordReady(Self.key(key), for: governance.readinessDigest ?? .zero)
     }
     governance.reachEnd(at: 64)
     return governance.members.members.map(\.power)
@@ -46,6 +46,33 @@ private struct GovernanceTests {
   mutating func `a change needs most administrators or a quorum`(keys: [UInt64], isAdopted: Bool) {
     let approval = approve(.remove(3), by: keys)
     #expect((approval == .adopted) == isAdopted && (governance.pending != nil) == isAdopted)
+  }
+
+  @Test mutating func `ever new choices of the application hold up no removal and no upgrade`()
+    throws
+  {
+    var stake: UInt64 = 100
+    func choose() throws {
+      stake += 1
+      governance.hasChanged = false
+      let named = (0..<3).map(Self.member).map {
+        Member(id: $0.id, key: $0.key, power: VotingPower(stake))
+      }
+      try governance.choose(named, at: 1)
+    }
+    try choose()
+    #expect(approve(.upgrade(toRevision: 2)) == .adopted)
+    for _ in ["members", "revision"] {
+      for key in UInt64(0)..<3 {
+        let report = governance.readinessDigest ?? .zero
+        try choose()
+        governance.recordReady(Self.key(key), for: report)
+      }
+      try choose()
+      governance.reachEnd(at: governance.plannedEnd)
+      #expect(governance.members.count == 3)
+    }
+    #expect(governance.parameters.revision == 2)
   }
 
   @Test(arguments: [
