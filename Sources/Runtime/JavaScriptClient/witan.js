@@ -5,7 +5,7 @@
 //   const { reply, receipt } = await client.call({ claim: { namespace: 'swift' } })
 //   const { rows, signers, time } = await client.read(range('namespaces', ['swift']))
 
-/** What a gateway or a file shows isn't proved. */
+/** What a gateway or a file shows isn't proved. After a call, its commands may have run all the same. */
 export class Unproved extends Error { name = 'Unproved' }
 
 /** The network has refused a call. `reason` is the application's error, if it has thrown one. */
@@ -540,12 +540,12 @@ export class Client {
   call(...commands) {
     if (!this.key) throw new TypeError('a client needs a key for calls')
     const operations = commands.map(encode)
-    return this.#lastCall = this.#lastCall.catch(() => {}).then(() => this.#execute(operations, AbortSignal.timeout(this.timeout)))
+    return this.#lastCall = this.#lastCall.catch(() => {}).then(() => this.#execute(operations, timeLimit(this.timeout)))
   }
 
   /** Reads the first rows of a range, from a state that was the latest certified one at most `maxAge` ago. */
   async read(range, { maxAge = this.maxAge } = {}) {
-    const signal = AbortSignal.timeout(this.timeout)
+    const signal = timeLimit(this.timeout)
     const { start, end, descending, limit } = range
     const question = encode({ rows: { range: { start, end, descending: descending || null }, limit } })
     let confirmation = this.#confirmation?.age() < maxAge ? this.#confirmation : null
@@ -575,7 +575,7 @@ export class Client {
     const time = Date.now()
     const request = await signRequest(this.network, key, 0, 0, [join([0], crypto.getRandomValues(new Uint8Array(16)))])
     for await (const _ of attempts(signal)) {
-      const { body } = await this.#post('requests?', join([1, 32], request), signal)
+      const { body } = await this.#relay(request, signal)
       const replies = (await this.network.verifyReplies(body, request)).filter(reply => reply.outcome.refusal != refusals.notServing)
       const { quorum, faulty } = this.network.latest
       if (powerOf(replies) < quorum) continue
@@ -596,7 +596,7 @@ export class Client {
     this.#lastNumber = larger(this.#lastNumber, lastNumber) + 1n
     const request = await signRequest(this.network, this.key, this.#lastNumber, expiry, operations)
     for await (const _ of attempts(signal)) {
-      const { status, body } = await this.#post('requests?', join([1, 32], request), signal)
+      const { status, body } = await this.#relay(request, signal)
       if (status == 200) {
         const call = await this.network.verifyReceipt(body, request)
         if (!call) continue
@@ -614,6 +614,11 @@ export class Client {
     }
   }
 
+  /** The longer a call has taken, the longer the gateway waits for the last members. A slow one may be needed to outvote a liar. */
+  #relay(request, signal) {
+    return this.#post(`requests?wait=${Math.round(performance.now() - signal.began)}&`, join([1, 32], request), signal)
+  }
+
   async #post(path, body, signal) {
     const age = Date.now() - Math.max(this.#trustedAt, this.network.latest.start.time)
     demand(!this.network.parameters.epochLength || age < this.trustingPeriod, 'the known members are too old to be trusted; give a recent checkpoint')
@@ -625,6 +630,10 @@ export class Client {
       return { status: response.status, body: bytes }
     }
   }
+}
+
+function timeLimit(span) {
+  return Object.assign(AbortSignal.timeout(span), { began: performance.now() })
 }
 
 /** Yields for each attempt, with growing pauses, and throws when the time is over. */

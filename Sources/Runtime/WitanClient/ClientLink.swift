@@ -178,14 +178,16 @@ final class ClientLink: @unchecked Sendable {
 
   /// Sends a request to all members, and gathers their replies for some time at most.
   func relay(
-    _ request: Request, within time: Micros, _ end: @escaping (RequestRelay.Result) -> Void
+    _ request: Request, within time: Micros, grace: Micros,
+    _ end: @escaping (RequestRelay.Result) -> Void
   ) {
     let digest = request.digest
     guard relays[digest] == nil else {
       relays[digest]?.callers.append(end)
       return
     }
-    var relay = RelayedRequest(ReplyTally(for: request, among: members, in: light.epoch), for: end)
+    var relay = RelayedRequest(
+      ReplyTally(for: request, among: members, in: light.epoch), grace: grace, for: end)
     relay.timers = [loop.after(time) { [weak self] in self?.endRelay(of: digest) }]
     relays[digest] = relay
     broadcast(relay.frame)
@@ -205,8 +207,8 @@ final class ClientLink: @unchecked Sendable {
     switch relays[digest]?.add(verified, among: members) {
     case .complete: endRelay(of: digest)
     case .refused:
-      // The caller may need the last replies, if a faulty member is among the first.
-      let timer = loop.after(.milliseconds(300)) { [weak self] in self?.endRelay(of: digest) }
+      let timer = loop.after(relays[digest]?.grace ?? 0) { [weak self] in self?.endRelay(of: digest)
+      }
       relays[digest]?.timers.append(timer)
     case .open, nil: break
     }

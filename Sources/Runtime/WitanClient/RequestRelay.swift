@@ -11,6 +11,8 @@ package final class RequestRelay: Sendable {
     case replies([Reply], lineage: [EpochChange])
   }
 
+  package static let leastGrace = Micros.milliseconds(300)
+
   private let link: ClientLink
 
   package init(
@@ -30,11 +32,13 @@ package final class RequestRelay: Sendable {
   deinit { link.loop.stop() }
 
   /// Blocks the calling thread, for some time at most. A request may be relayed any number of
-  /// times.
-  package func relay(_ request: Request, within time: Micros) -> Result {
+  /// times. Once a quorum has refused it, the other members get the time of `grace`: the caller
+  /// needs their replies if a faulty member is among the first.
+  package func relay(_ request: Request, within time: Micros, grace: Micros = leastGrace) -> Result
+  {
     let result = ConditionLock<Result?>(nil)
     link.loop.submit { [link] in
-      link.relay(request, within: time) { found in result.enter { $0 = found } }
+      link.relay(request, within: time, grace: grace) { found in result.enter { $0 = found } }
     }
     return withExtendedLifetime(self) { result.wait { $0 } }
   }
@@ -45,14 +49,16 @@ struct RelayedRequest {
   enum Progress { case open, refused, complete }
 
   let frame: [UInt8]
+  let grace: Micros
   var callers: [(RequestRelay.Result) -> Void]
   var timers: [UInt64] = []
   private var tally: ReplyTally
   private var lastContent: ReplyTally.Content?
   private var counts: [ReplicaID: Int] = [:]
 
-  init(_ tally: ReplyTally, for caller: @escaping (RequestRelay.Result) -> Void) {
+  init(_ tally: ReplyTally, grace: Micros, for caller: @escaping (RequestRelay.Result) -> Void) {
     self.tally = tally
+    self.grace = grace
     frame = Call.request(tally.request).encoded
     callers = [caller]
   }

@@ -130,7 +130,9 @@ public final class Gateway<App: ReplicatedApplication>: Sendable {
     do { _ = try verifier.verify(request) } catch {
       return .text("the request isn't valid on this network: \(error)", status: 400)
     }
-    switch relay.relay(request, within: Self.patience) {
+    let grace = try min(
+      max(RequestRelay.leastGrace, .milliseconds(call.number("wait"))), Self.patience)
+    switch relay.relay(request, within: Self.patience, grace: grace) {
     case .receipt(var receipt):
       receipt.lineage.removeAll { $0.certificate.epoch < epoch }
       return .bytes(receipt.encoded)
