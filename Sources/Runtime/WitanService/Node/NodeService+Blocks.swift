@@ -74,13 +74,21 @@ extension NodeService {
       "node_sendTransaction", "Passes a signed transaction to all members, and returns its digest.",
       [.init("transaction", .encoded, "the encoded request")], returns: .digest
     ) { [self] arguments in
-      let verifier = try inspect { $0.verifier }
+      let (verifier, isMember) = try inspect { ($0.verifier, $0.replica.hasSeat) }
+      guard isMember else {
+        throw RPCFailure.unavailable(
+          "this node isn't a member; send it to a member, or to a gateway")
+      }
       let verified: Verified<Request>
       do { verified = try verifier.verify(Request(decoding: arguments.bytes("transaction"))) } catch
       {
         throw RPCFailure.parameters("the transaction isn't valid on this network: \(error)")
       }
       let request = verified.value
+      guard !request.isDirective else {
+        throw RPCFailure.parameters(
+          "it would change the network; use the command `network` for that")
+      }
       history {
         $0.submissions.append(
           .init(digest: request.digest, client: request.client, number: request.number))

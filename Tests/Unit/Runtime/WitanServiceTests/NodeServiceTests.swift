@@ -58,6 +58,12 @@ struct NodeServiceTests {
     #expect(throws: RPCFailure.self) {
       try client.call("node_sendTransaction", [transaction(by: 1, on: .zero)])
     }
+    let approval = Request(
+      number: 1, expiry: 100, operations: [NetworkChange.cancel.operation], signer: Signer(keys[0]),
+      chain: genesis.digest)
+    #expect(throws: RPCFailure.self) {
+      try client.call("node_sendTransaction", [.hex(approval.encoded)])
+    }
     var digest: JSON = nil
     // The first key has no account.
     for (key, status) in [(3, JSON.string("refused")), (1, "executed")] {
