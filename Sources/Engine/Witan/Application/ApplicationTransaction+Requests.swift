@@ -45,7 +45,9 @@ extension ApplicationTransaction {
       try attempt { tx in
         for operation in operations {
           block.announce(operation, of: App.Command.self, from: tx.sender)
-          let result = try tx.state.meter.call { try tx.run(operation, of: application) }
+          let result = try tx.state.meter.call {
+            try tx.run(operation, of: application, in: block.header.epoch)
+          }
           if case .aborted(let error) = result { throw error }
           if results.count <= room { results.write(result) }
           count += 1
@@ -65,7 +67,9 @@ extension ApplicationTransaction {
     }
   }
 
-  private mutating func run(_ operation: [UInt8], of application: App) throws -> CallResult {
+  private mutating func run(_ operation: [UInt8], of application: App, in epoch: Epoch) throws
+    -> CallResult
+  {
     guard operation.first == Request.separateCalls[0] else {
       let command: App.Command = try CBOR.decodeCall(operation)
       if let unchecked, unchecked.needsProof(command) {
@@ -75,7 +79,8 @@ extension ApplicationTransaction {
     }
     // Reads of more than a row would let a stranger keep all replicas busy for the price of a few
     // bytes.
-    let row = try application.read(row: Array(operation.dropFirst()), for: sender, in: state)
+    let key = try Request.key(readBy: operation, in: epoch)
+    let row = try application.read(row: key, for: sender, in: state)
     guard row.count <= readableBytes else { throw Aborted.tooLarge }
     readableBytes -= row.count
     return .success(row)

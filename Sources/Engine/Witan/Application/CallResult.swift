@@ -109,6 +109,24 @@ extension Request {
   /// item begins with this byte.
   package static let separateCalls: [UInt8] = [0xFF]
 
+  /// The operation that reads a row. That for a private row is valid in one epoch only. Otherwise a
+  /// member could keep the request, and send it after its removal to get the row's later value.
+  package static func operation(reading key: [UInt8], in epoch: Epoch) -> [UInt8] {
+    separateCalls + key + suffix(ofRead: key[...], in: epoch)
+  }
+
+  /// The key in such an operation. Throws if that is for another epoch.
+  static func key(readBy operation: [UInt8], in epoch: Epoch) throws(Aborted) -> [UInt8] {
+    let rest = operation.dropFirst()
+    let suffix = suffix(ofRead: rest, in: epoch)
+    guard rest.suffix(suffix.count) == suffix[...] else { throw .malformed }
+    return Array(rest.dropLast(suffix.count))
+  }
+
+  private static func suffix(ofRead key: ArraySlice<UInt8>, in epoch: Epoch) -> [UInt8] {
+    key.first ?? 0 < Access.private.rawValue ? [] : epoch.encoded
+  }
+
   package var hasSeparateCalls: Bool {
     !operations.isEmpty && operations.slice(at: 0) == Self.separateCalls[...]
   }

@@ -75,7 +75,8 @@ public struct Row<Value: Codable & Sendable>: Hashable, AnyTable {
   /// The question for this row, for a client that works with bytes.
   public var question: [UInt8] { Reading.rows(range: range, limit: 1).question }
 
-  /// The operation that reads this row in a request. Its result is the value, or empty without one.
+  /// The operation that reads this row in a shared query or, if it is public, in a request. Its result
+  /// is the value, or empty without one.
   package var operation: [UInt8] { Request.separateCalls + key }
 
   /// The value in the answer to ``question``.

@@ -259,7 +259,8 @@ public struct ClientEngine: Sendable {
     guard let open = calls[tag], let strategy = open.strategy else { return }
     switch (strategy.attempt, open.call.kind, open.call.reading) {
     case (.sharedFast, .row(let key), _): rows.add([Request.separateCalls + key], tag: tag)
-    case (.inRequest, .row(let key), _): requests.add([Request.separateCalls + key], tag: tag)
+    case (.inRequest, .row(let key), _):
+      requests.add([Request.operation(reading: key, in: session.light.epoch)], tag: tag)
     case (.barrier, _, _): requests.add([ReadStrategy.barrier], tag: tag)
     case (.fast, .governance, _): ask(Governance.question, .fast(.sameAnswer), for: tag)
     case (.fast, _, let reading?): ask(reading.question, .fast(), for: tag)

@@ -75,11 +75,12 @@ struct ReadStrategy: Sendable {
     return end.cursor > cursor
   }
 
-  /// Whether the row was too large for a request, or the application refused the whole request, for
-  /// example because the key can't pay a fee. Its block can still serve as a barrier.
+  /// Whether the row was too large for a request, the epoch has changed, or the application refused
+  /// the whole request, for example because the key can't pay a fee. Its block can still serve as a
+  /// barrier.
   private static func isWithoutRow(_ outcome: CallOutcome) -> Bool {
     switch outcome.results.first {
-    case .aborted(.tooLarge), .failure: true
+    case .aborted(.tooLarge), .aborted(.malformed), .failure: true
     default: false
     }
   }

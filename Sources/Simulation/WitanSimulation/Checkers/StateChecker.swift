@@ -10,6 +10,7 @@ package struct StateChecker: Checker {
     let hasSeparateCalls: Bool
     let number: UInt64
     let sequence: SequenceNumber
+    let epoch: Epoch
     let bytes: [UInt8]
   }
 
@@ -245,7 +246,8 @@ package struct StateChecker: Checker {
       return fault(in: outcome, of: commands, by: client)
     case .row(let key) where outcome.isOrdered:
       if case .failure = outcome.results.first { return "a read ends with the refusal of a fee" }
-      return fault(in: outcome, of: [Request.separateCalls + key], by: client)
+      let epoch = results[client]?.last { $0.sequence == outcome.block }?.epoch ?? 0
+      return fault(in: outcome, of: [Request.operation(reading: key, in: epoch)], by: client)
     case .row(let key):
       return fault(
         in: outcome, answering: Reading.question(for: [Request.separateCalls + key]), for: client)
@@ -336,7 +338,7 @@ package struct StateChecker: Checker {
         Result(
           request: request.digest, operations: Array(request.operations),
           hasSeparateCalls: request.hasSeparateCalls, number: request.number,
-          sequence: frontier, bytes: bytes))
+          sequence: frontier, epoch: execution.header.epoch, bytes: bytes))
       results[request.client] = kept
     }
     if recent.count >= Self.statesKept { recent.removeFirst() }

@@ -27,6 +27,7 @@ struct StoreModel: Sendable {
   private(set) var revision = 1
   var parameters: Parameters
   private(set) var block: SequenceNumber = 0
+  private var epoch: Epoch = 0
   private(set) var now: Timestamp = 0
   private(set) var reached = Milestones()
   private let hasClaims: Bool
@@ -58,6 +59,7 @@ struct StoreModel: Sendable {
   /// Returns the results and the cost of each request that runs.
   mutating func execute(_ execution: Execution) -> [(results: [CallResult], cost: Int)] {
     block = execution.sequence
+    epoch = execution.header.epoch
     now = execution.header.timestamp
     parameters = execution.terms?.parameters ?? parameters
     isCommand = false
@@ -204,7 +206,12 @@ struct StoreModel: Sendable {
       guard let command = KeyValueStore.Command(operation) else { throw Aborted.malformed }
       return try CBOR.encode(run(command))
     }
-    let key = Array(operation.dropFirst())
+    var key = Array(operation.dropFirst())
+    // The key of a private row is followed by the epoch.
+    if key.first ?? 0 >= 128 {
+      guard key.suffix(8) == epoch.encoded[...] else { throw Aborted.malformed }
+      key.removeLast(8)
+    }
     // A key begins with the name of its table. The engine's own rows have a zero there.
     let length = Int(key.first ?? 0) % 128
     guard length > 0, key.count > length, !key[1...length].contains(0) else {

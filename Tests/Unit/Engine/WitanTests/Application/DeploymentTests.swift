@@ -231,6 +231,13 @@ struct DeploymentTests {
     #expect(results.map { $0 == .aborted(.malformed) } == [false, true, true, true])
   }
 
+  @Test func `a request reads a private row only in the epoch that it names`() throws {
+    var store = try Deployment(KeyValueStore())
+    let operations = [0, 1].map { Request.operation(reading: Row<Int>("secret").key, in: $0) }
+    let results = try CallResult.all(in: store.run([Request.separateCalls] + operations))
+    #expect(results == [.aborted(.forbidden), .aborted(.malformed)])
+  }
+
   @Test(arguments: [(0, Reading.rowLimit), (30_000, 2)])
   func `a question reads as many rows as fit, each with its own permission`(size: Int, count: Int)
     throws

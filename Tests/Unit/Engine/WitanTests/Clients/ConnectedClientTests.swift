@@ -167,6 +167,20 @@ struct ConnectedClientTests {
     #expect(try client.wait(for: 2).0 == value)
   }
 
+  @Test func `a private row is read again if its request has named a past epoch`() throws {
+    var client = try ConnectedClient { $0.epochLength = 4 }
+    let members = client.cluster.reweighted([2, 2, 2, 2])
+    client.unreachable = [0, 1, 2, 3]
+    client.losesRequests = true
+    try client.handle(.call(.read(Row<Int>("secret")), tag: 1))
+    try client.run(for: .seconds(2))
+    try client.cluster.execute(1...4, by: 1) { _ in .reconfigure(members) }
+    client.unreachable = []
+    client.losesRequests = false
+    let outcome = try client.outcome(of: 1)
+    #expect(outcome.results == [.aborted(.forbidden)] && outcome.block == 5 && !outcome.isOrdered)
+  }
+
   @Test("A request is repeated early only after a connection has broken")
   func patience() throws {
     var client = try ConnectedClient()
