@@ -1,0 +1,39 @@
+import Testing
+import WitanCrypto
+import WitanSystem
+
+@testable import Witan
+@testable import WitanClient
+
+@Suite(.patience(seconds: 120))
+struct ClientLinkTests {
+  @Test func `a relay waits for the last member as long as its caller wants`() async throws {
+    let network = try NodeFixture(4)
+    try await network.run(besides: [3]) { client, _ in
+      _ = try await client.submit([1])
+      let relay = try RequestRelay(genesis: network.genesis, from: nil, peers: network.addresses)
+      let probe = Request(
+        number: 0, expiry: 0, operations: [[0]], signer: Signer(network.administrator),
+        chain: network.genesis.digest)
+      let began = SystemClock.uptime
+      let result = relay.relay(probe, within: .seconds(60), grace: .seconds(1))
+      #expect(SystemClock.uptime - began >= .seconds(1))
+      let replies: [Reply] = if case .replies(let replies, _) = result { replies } else { [] }
+      #expect(replies.count == 3)
+    }
+  }
+
+  @Test(arguments: [13, 15] as [UInt64])
+  func `an idle link takes its node's trust only once its own has expired`(days: UInt64) throws {
+    var parameters = Parameters()
+    parameters.epochLength = 1_024
+    let genesis = try NodeFixture(1, parameters: parameters).genesis
+    let first = LightClient(genesis: genesis, timeOfDay: genesis.timestamp)
+    let link = try ClientLink(from: first, among: genesis.members, at: [:]) { _, _ in }
+    var recent = LightClient(
+      genesis: genesis, timeOfDay: genesis.timestamp + .seconds(days * 86_400))
+    recent.confirm(at: recent.timeOfDay)
+    link.renewTrust(with: recent)
+    #expect(link.share(first).trustedAt == (days < 14 ? first : recent).trustedAt)
+  }
+}
