@@ -158,7 +158,7 @@ public final class NodeService<App: ReplicatedApplication>: Sendable {
     ]
   }
 
-  private var metrics: String {
+  var metrics: String {
     let status = node.status
     let health = health
     var page = MetricsText()

@@ -84,6 +84,7 @@ struct NodeServiceTests {
       #expect(method.result.accepts(result), "\(method.name): \(result.text)")
       #expect((result == nil) == (method.name == "ledger_getClaim"))
     }
+    #expect(service.metrics.contains(/\nwitan_journal_writes_total [1-9]/))
     var stranger = client
     stranger.token = nil
     let open = service.methods.map(\.name).filter { name in

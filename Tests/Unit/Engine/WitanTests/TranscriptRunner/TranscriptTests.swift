@@ -27,11 +27,13 @@ struct TranscriptTests {
   }
 
   @Test(.enabled(if: TranscriptRun.isRecording), arguments: TranscriptRun.files)
-  func `effects are recorded, and the run fails`(_ file: String) throws {
-    let (transcript, faults) = TranscriptRun.recorded(try TranscriptRun.read(file))
+  func `effects are recorded, and a change fails the run`(_ file: String) throws {
+    let earlier = try TranscriptRun.read(file)
+    let (transcript, faults) = TranscriptRun.recorded(earlier)
     let url = TranscriptRun.folder.appending(path: file)
     try transcript.text.write(to: url, atomically: true, encoding: .utf8)
     for fault in faults { Issue.record("\(fault)") }
+    guard transcript.text != earlier.text else { return }
     Issue.record("\(file) was recorded: read what changed, then run again without WITAN_RECORD")
   }
 }
