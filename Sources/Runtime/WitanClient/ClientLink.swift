@@ -207,8 +207,8 @@ final class ClientLink: @unchecked Sendable {
     switch relays[digest]?.add(verified, among: members) {
     case .complete: endRelay(of: digest)
     case .refused:
-      let timer = loop.after(relays[digest]?.grace ?? 0) { [weak self] in self?.endRelay(of: digest)
-      }
+      let grace = relays[digest]?.grace ?? 0
+      let timer = loop.after(grace) { [weak self] in self?.endRelay(of: digest) }
       relays[digest]?.timers.append(timer)
     case .open, nil: break
     }
