@@ -17,7 +17,7 @@ final class ClientDriver: @unchecked Sendable {
   private unowned let link: ClientLink
   private var engine: ClientEngine
   private var callers: [UInt64: Caller] = [:]
-  private var alarm: (due: Micros, timer: UInt64)?
+  private var timer: (due: Micros, id: UInt64)?
 
   init(_ engine: ClientEngine, of secret: ClientKey, over link: ClientLink) {
     self.engine = engine
@@ -68,7 +68,7 @@ final class ClientDriver: @unchecked Sendable {
 
   private func resume() {
     engine.isHeldBack = false
-    engine.handle(.alarm, at: SystemClock.now)
+    engine.handle(.timer, at: SystemClock.now)
     performActions()
   }
 
@@ -80,14 +80,14 @@ final class ClientDriver: @unchecked Sendable {
     while let action = engine.next() { perform(action) }
     link.window.update(key, with: engine)
     if callers.count < open { link.share(engine.session.light) }
-    // An early alarm finds nothing to do, and is set again.
-    guard let due = engine.alarmMicros, due < alarm?.due ?? Micros(.max) else { return }
-    if let alarm { link.loop.cancel(alarm.timer) }
-    let timer = link.loop.after(due - SystemClock.uptime) { [weak self] in
-      self?.alarm = nil
-      self?.handle(.alarm)
+    // An early timer finds nothing to do, and is set again.
+    guard let due = engine.timerDueMicros, due < timer?.due ?? Micros(.max) else { return }
+    if let timer { link.loop.cancel(timer.id) }
+    let id = link.loop.after(due - SystemClock.uptime) { [weak self] in
+      self?.timer = nil
+      self?.handle(.timer)
     }
-    alarm = (due, timer)
+    timer = (due, id)
   }
 
   /// The calls share requests, so none of them can continue without a signature.

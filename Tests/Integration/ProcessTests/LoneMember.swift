@@ -69,7 +69,7 @@ struct LoneMember: HostHarness {
         if case .answer(let answer, _) = action { response = answer.encoded }
       }
       now = now + .milliseconds(10)
-      handle(.alarm)
+      handle(.timer)
     }
     return response
   }

@@ -1,7 +1,7 @@
 /// A client as a value without I/O. It trusts no single replica, and none can block it.
 ///
 /// ```
-/// client.handle(event, at: now)                         // a call, a reply, the alarm
+/// client.handle(event, at: now)                         // a call, a reply, the timer
 /// while let action = client.next() { perform(action) }  // send, or give a caller its result
 /// ```
 ///
@@ -22,8 +22,8 @@ public struct ClientEngine: Sendable {
     indirect case answer(Answer)
     /// The connection to a replica broke, so that frames may have been lost.
     case disconnected(ReplicaID)
-    /// ``ClientEngine/alarm`` is due.
-    case alarm
+    /// ``ClientEngine/timerDue`` is due.
+    case timer
   }
 
   public enum Action: Sendable {
@@ -72,7 +72,7 @@ public struct ClientEngine: Sendable {
   private var certified: SequenceNumber = 0
   private var deliveries = Deliveries()
   /// Whether new requests must wait, because other clients have filled the same connections. Handle
-  /// `.alarm` when that ends.
+  /// `.timer` when that ends.
   package var isHeldBack = false
 
   private var timeouts = Deadlines()
@@ -112,10 +112,10 @@ public struct ClientEngine: Sendable {
   package var needsRoom: Bool { requests.count > 0 && requests.bytesInFlight == 0 }
   package var tags: [UInt64] { calls.keys.sorted() }
 
-  /// The uptime at which `.alarm` is due, or nil.
-  public var alarm: Duration? { alarmMicros.map { Duration($0) } }
+  /// The uptime at which `.timer` is due, or nil.
+  public var timerDue: Duration? { timerDueMicros.map { Duration($0) } }
 
-  package var alarmMicros: Micros? {
+  package var timerDueMicros: Micros? {
     var first = timeouts.first
     func consider(_ time: Micros?) { if let time, time < first ?? Micros(.max) { first = time } }
     consider(pauses.first)
@@ -123,7 +123,7 @@ public struct ClientEngine: Sendable {
     consider(deliveries.retry)
     if requests.count > 0, !isHeldBack { consider(requests.pause?.until) }
     if rows.count > 0 { consider(rows.pause?.until) }
-    consider(session.alarm)
+    consider(session.timerDue)
     return first
   }
 
@@ -148,7 +148,7 @@ public struct ClientEngine: Sendable {
       feed(.reply(reply, provedKey: key))
     case .answer(let answer): feed(.answer(answer))
     case .disconnected(let replica): deliveries.recordLoss(at: replica)
-    case .alarm: fireTimers()
+    case .timer: fireTimers()
     }
   }
 
@@ -175,7 +175,7 @@ public struct ClientEngine: Sendable {
       if requests.sentTags.contains(tag) { calls[tag]?.isLate = true } else { cancel(tag) }
     }
     repeatRefusedRequest()
-    if let due = session.alarm, due <= now.uptime { feed(.alarm) }
+    if let due = session.timerDue, due <= now.uptime { feed(.timer) }
   }
 
   /// A signed request can't be divided. Once it is too late for one of its calls, it gives way to

@@ -12,8 +12,8 @@ extension ClientSession {
     case reply(Reply, provedKey: PublicKey? = nil)
     /// An answer to a query, unverified. The connection must be that of its signer.
     case answer(Answer)
-    /// `alarm` is due.
-    case alarm
+    /// The time of `timerDue` has come.
+    case timer
   }
 
   /// The consistency of a read.

@@ -61,7 +61,7 @@ extension ClientSession {
       let pending = PendingRead(
         tag: tag, query: query(.fast, question),
         kind: .fast(agreement, MemberTally(peers: members.count)),
-        seen: max(executed.floor, light.latest?.sequence ?? 0), askedAt: now)
+        seen: max(executed.known, light.latest?.sequence ?? 0), askedAt: now)
       effects.append(.askAll(pending.query))
       reads.append(pending)
       setDeadline(ofReadAt: reads.count - 1)

@@ -14,7 +14,7 @@
 /// ... "expired"   ignored          the same                   with f + 1: signs and sends again
 /// ... "stale"     ignored          the same                   with f + 1: finished as superseded
 /// ... "busy"      ignored          the same                   with f + 1: reports congestion
-/// alarm           ignored          probes again               sends again, less and less often
+/// timer           ignored          probes again               sends again, less and less often
 /// ```
 ///
 /// A probe asks for the network's latest sequence and the key's last number, with a request that is
@@ -136,7 +136,7 @@ package struct ClientSession: Sendable {
   }
 
   /// The time of the next time-out.
-  package var alarm: Micros? { reads.reduce(repeatsAt) { min($0 ?? $1.deadline, $1.deadline) } }
+  package var timerDue: Micros? { reads.reduce(repeatsAt) { min($0 ?? $1.deadline, $1.deadline) } }
 
   /// Handles an input, and appends the resulting effects. `now` is a monotonic clock. It also
   /// measures the trusting period, and should therefore continue while the machine sleeps.
@@ -153,7 +153,7 @@ package struct ClientSession: Sendable {
     case .abandon(let tag): abandon(tag, into: &effects)
     case .reply(let reply, let key): receive(reply, provedKey: key, into: &effects)
     case .answer(let answer): receive(answer, into: &effects)
-    case .alarm: handleTimeouts(into: &effects)
+    case .timer: handleTimeouts(into: &effects)
     }
   }
 
@@ -212,7 +212,7 @@ package struct ClientSession: Sendable {
     guard let members = light.verifier.members(of: light.epoch) else { return }
     self.members = members
     effects.append(.enteredEpoch(light.epoch, members))
-    executed = ReportedProgress(peers: members.count, floor: executed.floor)
+    executed = ReportedProgress(peers: members.count, known: executed.known)
     lastNumbers = [:]
     if case .requesting(let outstanding) = phase,
       outstanding.request.footprint > parameters.requestByteLimit

@@ -6,11 +6,11 @@ struct ReportedProgress: Sendable {
   /// The voting power of the members that have reported since the last `forget`.
   private(set) var heard: VotingPower = 0
   /// The latest credible sequence so far.
-  private(set) var floor: SequenceNumber
+  private(set) var known: SequenceNumber
 
-  init(peers: Int, floor: SequenceNumber = 0) {
+  init(peers: Int, known: SequenceNumber = 0) {
     reports = Array(repeating: nil, count: peers)
-    self.floor = floor
+    self.known = known
   }
 
   /// Records a member's report.
@@ -24,7 +24,7 @@ struct ReportedProgress: Sendable {
   }
 
   /// Records a sequence that is proven to be executed.
-  mutating func raise(to sequence: SequenceNumber) { floor = max(floor, sequence) }
+  mutating func raise(to sequence: SequenceNumber) { known = max(known, sequence) }
 
   /// Removes all reports, but keeps the credible sequence.
   mutating func forget() {
@@ -37,6 +37,6 @@ struct ReportedProgress: Sendable {
   /// Once a quorum has reported, this is at least the lowest report of a correct member.
   mutating func credible(_ members: Membership) -> SequenceNumber {
     if let report = members.credible(reports) { raise(to: report) }
-    return floor
+    return known
   }
 }

@@ -29,7 +29,7 @@ package struct Engine: Sendable {
     }
   }
   /// The time of the next timer, as of the last call of `next()` that returned nil.
-  package private(set) var alarm: Micros?
+  package private(set) var timerDue: Micros?
   var effects = Effects()
   var gate: Gate
   private(set) var disk = JournalDisk()
@@ -137,9 +137,9 @@ package struct Engine: Sendable {
       return .act(write)
     }
     if inbox.isUsed, let check = nextCheck() { return .act(check) }
-    alarm = replica.timers.first?.due
+    timerDue = replica.timers.first?.due
     guard !incomplete.isEmpty else { return nil }
-    if let due = fetchMissingRequests() { alarm = min(alarm ?? due, due) }
+    if let due = fetchMissingRequests() { timerDue = min(timerDue ?? due, due) }
     return gate.next()
   }
 
@@ -225,7 +225,7 @@ package struct Engine: Sendable {
     case .clientLeft(let connection): connections.remove(connection)
     case .diskFull: disk.recordFull()
     case .solved: break
-    case .alarm: fireTimers()
+    case .timer: fireTimers()
     case .written(let size):
       gate.recordWritten(journalSize: size)
       if let span = disk.end(at: now.uptime) { replica.pacemaker.addSync(span) }
@@ -244,13 +244,13 @@ package struct Engine: Sendable {
     recordDemand()
   }
 
-  /// Returns false if there is neither a step nor a new alarm, as after most votes.
+  /// Returns false if there is neither a step nor a change of the timer, as after most votes.
   mutating func deliver(_ message: Verified<Message>, at moment: Moment) -> Bool {
     now = Moment(max(now.uptime, moment.uptime), timeOfDay: moment.timeOfDay)
     receive(message)
     recordDemand()
     return gate.hasWork || inbox.isUsed || stateJobs.canBegin || !incomplete.isEmpty
-      || alarm != replica.timers.first?.due
+      || timerDue != replica.timers.first?.due
   }
 
   @inline(__always)

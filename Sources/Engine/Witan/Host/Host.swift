@@ -125,9 +125,9 @@ public struct Host: Sendable {
   /// Checks messages for this host. Its `horizon` changes when the host learns of new members: copy
   /// it again then.
   public var verifier: Verifier { engine.replica.verifier }
-  /// The uptime at which the node must handle `.alarm`, or nil if no timer runs. Valid once
+  /// The uptime at which the node must handle `.timer`, or nil if no timer runs. Valid once
   /// ``next()`` has returned nil.
-  public var alarm: Duration? { engine.alarm.map { Duration($0) } }
+  public var timerDue: Duration? { engine.timerDue.map { Duration($0) } }
   /// The members, parameters and pending changes in the latest executed state.
   public var governance: Governance { engine.sessions.governance }
 

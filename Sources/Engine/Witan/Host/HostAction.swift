@@ -52,8 +52,8 @@ public enum HostEvent: Sendable {
   case request(Verified<Request>, from: UInt64? = nil)
   /// A query from a client, checked with ``Host/verifier``, and the number of its connection.
   indirect case query(Verified<Query>, from: UInt64)
-  /// ``Host/alarm`` is due.
-  case alarm
+  /// ``Host/timerDue`` is due.
+  case timer
   /// The last `.write` or `.rewrite` is durable. The journal now has this size, in any unit.
   case written(journalSize: Int)
   /// The write in progress waits, because the disk is full.

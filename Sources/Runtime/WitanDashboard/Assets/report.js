@@ -22,7 +22,7 @@ function elements(blocks, heading, breakers) {
       result.at(-1).append(chart(block.chart))
     } else if (block.figures) result.push(tiles(block.figures))
     else if (block.timeline) result.push(timeline({ tools: breakers }).show(block.timeline))
-    else if (block.alarm) result.push(h('p.notice.bad', {}, block.alarm))
+    else if (block.warning) result.push(h('p.notice.bad', {}, block.warning))
     else if (block.rows) result.push(table(heading, block.columns, block.rows))
     else result.push(block.code ? h('pre', {}, block.code) : h(block.text.startsWith('Safe and live') ? 'p.notice.good' : 'p.soft', {}, block.text))
   }

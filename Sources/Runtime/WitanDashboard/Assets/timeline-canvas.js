@@ -24,7 +24,7 @@ export class Drawing {
 
   constructor(canvas, history, { from, to, at, picked }) {
     const style = getComputedStyle(canvas)
-    const names = ['paper', 'ink', 'soft', 'rule', 'axis', 'alarm', 's0', 's1', 's2', 's3']
+    const names = ['paper', 'ink', 'soft', 'rule', 'axis', 'warning', 's0', 's1', 's2', 's3']
     Object.assign(this, { history, from, to, picked, width: canvas.clientWidth }, Object.fromEntries(names.map(name => [name, style.getPropertyValue(`--${name}`)])))
     const levels = this.#arrangeFaults()
     this.top = axisHeight + waitHeight + faultHeight * levels + 6
@@ -109,7 +109,7 @@ export class Drawing {
     }
     this.#text('latency', 0, axisHeight + waitHeight - 12, this.soft)
     for (const lane of this.history.lanes.values()) {
-      this.#text(lane.name, gutter - 12, this.#y(lane.id), lane.byzantine ? this.alarm : this.ink, 'right')
+      this.#text(lane.name, gutter - 12, this.#y(lane.id), lane.byzantine ? this.warning : this.ink, 'right')
       this.#line(gutter, this.#y(lane.id), this.width, this.#y(lane.id), this.axis)
     }
     this.pen.beginPath()
@@ -126,9 +126,9 @@ export class Drawing {
     const [first] = this.history.violations
     if (!first || first.time > this.to) return
     const x = Math.max(0, this.x(first.time))
-    this.#box(x, this.top, this.width, this.height, this.alarm, .05)
-    this.#box(x - 1.5, axisHeight, x + 1.5, this.height, this.alarm, 1, first, 3)
-    if (x > 0) this.#label(first.words.split(' at ')[0], x + 8, axisHeight + 7, this.alarm)
+    this.#box(x, this.top, this.width, this.height, this.warning, .05)
+    this.#box(x - 1.5, axisHeight, x + 1.5, this.height, this.warning, 1, first, 3)
+    if (x > 0) this.#label(first.words.split(' at ')[0], x + 8, axisHeight + 7, this.warning)
   }
 
   #waits() {
@@ -185,7 +185,7 @@ export class Drawing {
       const y2 = this.#y(row.actor) + (isLost ? Math.sign(y1 - this.#y(row.actor)) * this.lane * .3 : 0)
       const colour = row == this.picked ? this.ink : namesBlock(row) ? blockColour(row, this.history) : row.words.includes('view') ? this.s1 : this.axis
       this.#line(x1, y1, x2, y2, colour, row == this.picked ? 3 : row.words == 'status' ? .4 : 1.1, isLost ? [3, 3] : [])
-      this.#text(isLost ? '✕' : '•', x2, y2, isLost ? this.alarm : colour, 'center')
+      this.#text(isLost ? '✕' : '•', x2, y2, isLost ? this.warning : colour, 'center')
       this.#targets.push({ item: row, shape: [x1, y1, x2, y2], isLine: true, penalty: 1 })
       if (named.has(row.words + row.block) || x1 < gutter || row.words == 'status') continue
       named.add(row.words + row.block)
@@ -218,12 +218,12 @@ export class Drawing {
     // A conviction gets its label first.
     const marks = between(lane.marks, this.from, this.to).sort((a, b) => (b.kind == 'FAULT_PROVED') - (a.kind == 'FAULT_PROVED'))
     for (const [words, rows] of Map.groupBy(marks, row => markLabels[row.kind] ?? row.words)) {
-      const colour = { STATE_INSTALLED: this.s2, LEADER_SUSPECTED: this.s1 }[rows[0].kind] ?? this.alarm
+      const colour = { STATE_INSTALLED: this.s2, LEADER_SUSPECTED: this.s1 }[rows[0].kind] ?? this.warning
       for (const [row] of Map.groupBy(rows, row => this.x(row.time) >> 3).values()) {
         this.#text('▲', this.x(row.time), y, colour, 'center')
         this.#box(this.x(row.time) - 5, y - 5, this.x(row.time) + 5, y + 5, colour, 0, row)
       }
-      if (this.lane > 30) this.#label(words, this.x(rows[0].time) + 9, y + 1, colour == this.alarm ? colour : this.ink)
+      if (this.lane > 30) this.#label(words, this.x(rows[0].time) + 9, y + 1, colour == this.warning ? colour : this.ink)
     }
   }
 }

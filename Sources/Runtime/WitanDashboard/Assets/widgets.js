@@ -45,7 +45,7 @@ export function question(inputs, answer) {
 
 // Tables
 
-/** A cell is a text, a number, or { text, value, mono, alarm, element }. */
+/** A cell is a text, a number, or { text, value, mono, warning, element }. */
 const cellOf = given =>
   typeof given == 'number' ? { text: number(given), value: given }
     : given && typeof given == 'object' ? { ...given, text: String(given.text ?? '') } : { text: String(given ?? '–') }
@@ -87,7 +87,7 @@ export function table(title, columns, given = [], { none = 'Nothing to show.', t
     const isNumber = columns.map((_, index) => rows.some(row => 'value' in row[index]))
     heads.forEach((head, index) => head.classList.toggle('number', isNumber[index]))
     fill(body, found.slice(0, limit).map(row => h('tr', {}, row.map((cell, index) =>
-      h('td', { class: isNumber[index] ? 'number' : cell.mono ? 'mono' : null }, cell.element ?? (cell.alarm ? badge(cell.text, 'bad') : cell.text))))))
+      h('td', { class: isNumber[index] ? 'number' : cell.mono ? 'mono' : null }, cell.element ?? (cell.warning ? badge(cell.text, 'bad') : cell.text))))))
     const more = h('button', { onclick: () => { limit += step; draw() } }, `Show more of ${number(found.length)}`)
     fill(foot, !rows.length ? none : !found.length ? 'No row matches.' : found.length > limit && more)
     foot.hidden = !foot.firstChild

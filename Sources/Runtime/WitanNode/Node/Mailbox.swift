@@ -55,7 +55,7 @@ final class Mailbox: Sendable {
   }
 
   /// Removes all events. Waits for one until the given time.
-  func take(until alarm: Micros?) -> [Event] {
+  func take(until due: Micros?) -> [Event] {
     func take(_ state: inout State) -> [Event]? {
       guard !state.events.isEmpty else { return nil }
       defer {
@@ -64,8 +64,8 @@ final class Mailbox: Sendable {
       }
       return state.events
     }
-    guard let alarm else { return state.wait(for: take) }
-    return state.wait(until: alarm, for: take) ?? []
+    guard let due else { return state.wait(for: take) }
+    return state.wait(until: due, for: take) ?? []
   }
 
   /// Asks the replica's thread to end.

@@ -100,7 +100,7 @@ final class ReplicaLoop {
     performActions()
     while true {
       for event in mailbox.take(
-        until: requestDue.map { min($0, host.engine.alarm ?? $0) } ?? host.engine.alarm)
+        until: requestDue.map { min($0, host.engine.timerDue ?? $0) } ?? host.engine.timerDue)
       {
         switch event {
         case .received(let events):
@@ -122,8 +122,8 @@ final class ReplicaLoop {
           return performActions()
         }
       }
-      if let alarm = host.engine.alarm, alarm <= SystemClock.uptime {
-        host.handle(.alarm, at: SystemClock.now)
+      if let due = host.engine.timerDue, due <= SystemClock.uptime {
+        host.handle(.timer, at: SystemClock.now)
       }
       if let requestDue, requestDue <= SystemClock.uptime { submitOwnRequest() }
       performActions()

@@ -57,7 +57,7 @@ package struct ClusterReport: EventReport {
 
   private var verdict: HTMLDocument.Block {
     let good = "Safe and live: no checker found a violation."
-    return timeline.verdict.headline.map(HTMLDocument.Block.alarm)
+    return timeline.verdict.headline.map(HTMLDocument.Block.warning)
       ?? .text(timeline.verdict.isJudged ? good : "The run is unfinished, and has no verdict.")
   }
 

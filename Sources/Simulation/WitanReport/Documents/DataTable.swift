@@ -8,7 +8,7 @@ package struct DataTable: Sendable {
     package var value: Double?
     /// The length of a bar behind the text, from 0 to 1.
     package var share: Double?
-    package var isAlarming = false
+    package var isWarning = false
 
     package init(_ text: String, value: Double? = nil, share: Double? = nil) {
       self.text = text
@@ -61,7 +61,7 @@ package struct DataTable: Sendable {
     if let share = cell.share {
       attributes += " style=\"--bar:\(Canvas.number(100 * min(max(share, 0), 1)))%\""
     }
-    let text = cell.isAlarming ? "<b class=\"alarm\">\(cell.text.markup)</b>" : cell.text.markup
+    let text = cell.isWarning ? "<b class=\"warning\">\(cell.text.markup)</b>" : cell.text.markup
     return "<td\(attributes)>\(text)</td>"
   }
 }

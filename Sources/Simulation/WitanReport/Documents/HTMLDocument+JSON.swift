@@ -7,7 +7,7 @@ extension HTMLDocument.Block {
     switch self {
     case .heading(let text): ["heading": .string(text)]
     case .text(let text): ["text": .string(text)]
-    case .alarm(let text): ["alarm": .string(text)]
+    case .warning(let text): ["warning": .string(text)]
     case .code(let text): ["code": .string(text)]
     case .figures(let figures):
       ["figures": .list(figures) { ["value": .string($0.value), "meaning": .string($0.meaning)] }]
@@ -22,6 +22,6 @@ extension HTMLDocument.Block {
 extension DataTable.Cell {
   fileprivate var json: JSON {
     guard let value else { return .string(text) }
-    return ["text": .string(text), "value": .number(value), "alarm": .bool(isAlarming)]
+    return ["text": .string(text), "value": .number(value), "warning": .bool(isWarning)]
   }
 }

@@ -8,7 +8,7 @@ package struct HTMLDocument: Sendable {
     case heading(String)
     case text(String)
     /// A finding that the reader must not miss.
-    case alarm(String)
+    case warning(String)
     /// Key figures with their labels.
     case figures([(value: String, meaning: String)])
     /// Narrow charts are placed side by side.
@@ -95,7 +95,7 @@ package struct HTMLDocument: Sendable {
     switch block {
     case .heading(let text): return "<h2 id=\"part\(part)\">\(text.markup)</h2>"
     case .text(let text): return "<p>\(text.markup)</p>"
-    case .alarm(let text): return "<p class=\"alarm\">\(text.markup)</p>"
+    case .warning(let text): return "<p class=\"warning\">\(text.markup)</p>"
     case .figures(let figures):
       let tiles = figures.map {
         "<div><dd>\($0.value.markup)</dd><dt>\($0.meaning.markup)</dt></div>"
@@ -119,10 +119,10 @@ package struct HTMLDocument: Sendable {
     h2 { font-size: 1.3rem; margin: 2.6rem 0 .6rem }
     header p { color: var(--soft); max-width: 48rem; margin: 0 }
     main>p { max-width: 48rem }
-    .alarm { color: var(--alarm); font-weight: 650 }
-    main>.alarm {
+    .warning { color: var(--warning); font-weight: 650 }
+    main>.warning {
       max-width: none; margin: 1.2rem 0 0; padding: .7rem 1rem; background: var(--paper);
-      border: 1px solid var(--alarm); border-left-width: 6px; border-radius: 10px;
+      border: 1px solid var(--warning); border-left-width: 6px; border-radius: 10px;
     }
     .rows { margin: -.6rem 0 1rem; color: var(--soft); font-size: .8125rem }
     nav {

@@ -24,7 +24,7 @@ package struct ExperimentDocument {
   package var html: String {
     let title = experiment.title.isEmpty ? "Experiment" : experiment.title
     var page = HTMLDocument(title: title, summary: experiment.about)
-    page.append(contentsOf: summary.violations.map { .alarm($0.text + ".") })
+    page.append(contentsOf: summary.violations.map { .warning($0.text + ".") })
     page.append(.figures(figures))
     page.append(.text(extent))
     if !experiment.dimensions.isEmpty { page.append(contentsOf: sweeps) }

@@ -17,7 +17,7 @@ package struct SimulatedClient: Sendable {
   var activity: Activity?
   /// The number of its next tick. Events for earlier ones are ignored.
   var tick: UInt32 = 0
-  var alarm: Micros?
+  var timerDue: Micros?
 
   /// The number of its calls in progress.
   package var unfinished: Int { engine.unfinished }
@@ -94,7 +94,7 @@ package struct Clients: RandomAccessCollection, Sendable {
     pass(event, to: client, on: &fabric)
     while let next = windows[address]?.next() {
       all[next].engine.isHeldBack = false
-      pass(.alarm, to: next, on: &fabric)
+      pass(.timer, to: next, on: &fabric)
     }
   }
 
@@ -103,18 +103,19 @@ package struct Clients: RandomAccessCollection, Sendable {
       event, at: Moment(fabric.now, timeOfDay: Timestamp(firstTime + fabric.now)))
     while let action = all[client].engine.next() { perform(action, of: client, on: &fabric) }
     windows[client / perAddress, default: SendWindow()].update(client, with: all[client].engine)
-    // An early alarm finds nothing to do, and is set again.
-    guard let due = all[client].engine.alarmMicros, due < all[client].alarm ?? Micros(.max) else {
+    // An early timer finds nothing to do, and is set again.
+    guard let due = all[client].engine.timerDueMicros, due < all[client].timerDue ?? Micros(.max)
+    else {
       return
     }
-    all[client].alarm = due
-    fabric.queue.schedule(.clientAlarm, node: client, at: due)
+    all[client].timerDue = due
+    fabric.queue.schedule(.clientTimer, node: client, at: due)
   }
 
   mutating func wake(_ client: Int, on fabric: inout Fabric) {
-    guard let due = all[client].alarm, due <= fabric.now else { return }
-    all[client].alarm = nil
-    handle(.alarm, at: client, on: &fabric)
+    guard let due = all[client].timerDue, due <= fabric.now else { return }
+    all[client].timerDue = nil
+    handle(.timer, at: client, on: &fabric)
   }
 
   mutating func receive(

@@ -339,12 +339,12 @@ package struct Cluster: Sendable {
     case .verified: machines[node].endVerifying(event, in: &environment)
     case .frames: machines[node].takeFrames(event, in: &environment)
     case .task: machines[node].endTask(event, in: &environment)
-    case .alarm: machines[node].wake(event, in: &environment)
+    case .timer: machines[node].wake(event, in: &environment)
     case .adversary where !machines[node].postpones(event):
       machines[node].intercept { $0.wake(at: &$1, in: &environment) }
     case .restart where !machines[node].postpones(event): restart(machine: node)
     case .adversary, .restart: break
-    case .clientAlarm: clients.wake(node, on: &environment.fabric)
+    case .clientTimer: clients.wake(node, on: &environment.fabric)
     case .clientTick:
       let executed = machines[0].host.engine.replica.executed
       clients.tick(event, executed: executed, on: &environment.fabric)

@@ -13,7 +13,7 @@ extension Machine {
   @inline(__always)
   mutating func deliver(_ message: Verified<Message>, in environment: inout Environment) {
     let hasActions = host.deliver(message, at: clock.moment(at: environment.fabric.now))
-    if hasActions || environment.fabric.log.observed.contains(.figures) || !alarm.isSet {
+    if hasActions || environment.fabric.log.observed.contains(.figures) || !timer.isSet {
       perform(in: &environment)
     } else {
       chooseReportsAndQuestions(in: &environment)
@@ -21,16 +21,16 @@ extension Machine {
   }
 
   mutating func wake(_ event: ScheduledEvent, in environment: inout Environment) {
-    guard alarm.isAwaited(event), isReady(for: event) else { return }
-    alarm.cancel()
+    guard timer.isAwaited(event), isReady(for: event) else { return }
+    timer.cancel()
     if let timer = host.engine.replica.nextTimer,
       timer.due <= clock.monotonic(at: environment.fabric.now)
     {
       environment.fabric.emit(.deliveries, index, .fired(timer.kind.rawValue))
     }
-    handle(.alarm, in: &environment)
+    handle(.timer, in: &environment)
     guard host.engine.tracer.isOn, isUp else { return }
-    environment.checker.checkAfterAlarm(&self, on: &environment.fabric)
+    environment.checker.checkAfterTimer(&self, on: &environment.fabric)
   }
 
   /// Enables reports and delegated questions only where they are needed: for observers and
@@ -65,8 +65,8 @@ extension Machine {
       perform(consume action, in: &environment)
       guard isUp else { return }
     }
-    if let due = host.engine.alarm {
-      alarm.set(for: due, by: clock, of: index, on: &environment.fabric)
+    if let due = host.engine.timerDue {
+      timer.set(for: due, by: clock, of: index, on: &environment.fabric)
     }
     if environment.fabric.log.observed.contains(.figures) { emitGauges(on: &environment.fabric) }
   }

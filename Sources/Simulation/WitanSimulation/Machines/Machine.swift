@@ -31,7 +31,7 @@ package struct Machine: HostHarness, Sendable {
   package var disk: Disk
   var processor: Processor
   var tasks: Tasks
-  var alarm = HostAlarm()
+  var timer = HostTimer()
   var clock: LocalClock
   /// The number of actions before a crash; nil if none is pending.
   var actionsLeft: Int?
@@ -201,7 +201,7 @@ package struct Machine: HostHarness, Sendable {
     hasNewFrames = false
     disk.losePower(&diskDraw)
     tasks.removeAll()
-    alarm.cancel()
+    timer.cancel()
     processor.reset(on: &fabric)
     for client in fabric.clients { fabric.breakConnection(between: index, client, at: fabric.now) }
     fabric.emit(.reports, index, .died)

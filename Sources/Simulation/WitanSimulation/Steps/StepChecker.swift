@@ -132,7 +132,7 @@ struct StepChecker: Sendable {
 
   /// Checks what is true whenever a machine has no task. The report of a failed view waits for the
   /// journal, and so does the revision of the mempool when a view begins.
-  func checkAfterAlarm(_ machine: inout Machine, on fabric: inout Fabric) {
+  func checkAfterTimer(_ machine: inout Machine, on fabric: inout Fabric) {
     guard machine.tasks.isEmpty else { return }
     let fault = records[machine.index].timeouts.fault(of: machine.host.engine.replica)
     fabric.report(fault, kind: .timeout, at: machine.index)

@@ -11,7 +11,7 @@ import Witan
 struct Strategy: Adversary {
   private var rules: [any Adversary]
   /// The times at which rules asked to be woken.
-  private var alarms: [(rule: Int, due: Micros)] = []
+  private var timers: [(rule: Int, due: Micros)] = []
 
   init(_ rules: [any Adversary]) { self.rules = rules }
 
@@ -23,8 +23,8 @@ struct Strategy: Adversary {
 
   mutating func wake(_ context: inout AdversaryContext) {
     let now = context.now
-    let due = alarms.filter { $0.due <= now }.map(\.rule)
-    alarms.removeAll { $0.due <= now }
+    let due = timers.filter { $0.due <= now }.map(\.rule)
+    timers.removeAll { $0.due <= now }
     visit(&context) { rule, index, context in
       for woken in due where woken == index { rule.wake(&context) }
     }
@@ -104,7 +104,7 @@ struct Strategy: Adversary {
       case .send(let message, let audience, let own):
         acts.append(.send(message, to: audience, after: delay + own))
       case .wake(let span):
-        alarms.append((rule, context.now + span))
+        timers.append((rule, context.now + span))
         acts.append(act)
       case .ask, .query, .crash: acts.append(act)
       }

@@ -6,10 +6,10 @@ struct ScheduledEvent: Equatable, Sendable {
     case delivery
     /// A node with limited bandwidth has received a packet. The number is the packet's index.
     case receipt
-    /// A machine's alarm fires. The number identifies the alarm.
-    case alarm
-    /// A client's alarm fires.
-    case clientAlarm
+    /// A machine's timer fires. The number identifies the timer.
+    case timer
+    /// A client's timer fires.
+    case clientTimer
     /// A client notices that a connection broke. The number is the machine at the other end.
     case brokenConnection
     /// An action of a machine's host is complete. The number identifies the task.

@@ -78,12 +78,12 @@ struct AgreementOfViewsTests {
     let run = try lab.open(folder.path("run.csv"), named: "run")
     while run.state.phase == .running { usleep(5_000) }
     let blocks = try #require(run.state.page?["blocks"]?.array)
-    #expect(blocks[0]["alarm"]?.string == headline)
+    #expect(blocks[0]["warning"]?.string == headline)
     _ = Session(line: "report \(events) --out \(page)")
     let html = try String(contentsOfFile: page, encoding: .utf8)
     #expect(
       html.contains(
-        headline.map { "<main>\n<p class=\"alarm\">\($0.markup)" } ?? "<main>\n<p>Safe and live"))
+        headline.map { "<main>\n<p class=\"warning\">\($0.markup)" } ?? "<main>\n<p>Safe and live"))
     let timeline = try #require(blocks[1]["timeline"])
     #expect(
       html.components(separatedBy: "data-timeline=\"").last?.hasPrefix(timeline.text.markup) == true

@@ -25,7 +25,7 @@ struct RestartedHost: HostHarness {
   /// Lets all timers expire.
   mutating func expireTimers() throws(Finding) {
     let late = Micros.seconds(3_600)
-    host.handle(.alarm, at: Moment(late, timeOfDay: Timestamp(late)))
+    host.handle(.timer, at: Moment(late, timeOfDay: Timestamp(late)))
     try perform(at: late)
   }
 

@@ -37,7 +37,7 @@ extension ReplicaDriver {
     case .manifest(let state, let height): [manifest(state, height)]
     case .chunk(let by, let index, let isCorrect): chunk(by, index, isCorrect)
     case .again(let index, _): (delivered + sent).fromEnd(index).map { [$0] } ?? []
-    case .request, .query, .alarm, .answers, .sync, .crash, .wait: []
+    case .request, .query, .timer, .answers, .sync, .crash, .wait: []
     }
   }
 

@@ -68,9 +68,9 @@ struct ReplicaDriver: HostHarness {
 
   mutating func perform(_ step: ReplicaStep) throws(Finding) {
     switch step {
-    case .alarm(let isEarly):
-      if !isEarly, let due = host.engine.alarm { now = max(now, due) }
-      handle(.alarm)
+    case .timer(let isEarly):
+      if !isEarly, let due = host.engine.timerDue { now = max(now, due) }
+      handle(.timer)
     case .answers(let count, let place, let refuses):
       for _ in 0...count { answer(from: place, refuses) }
     case .sync: finishWriting()

@@ -21,8 +21,8 @@ enum ReplicaStep: Sendable {
   case chunk(by: Int, index: Int, isCorrect: Bool)
   /// Delivers an earlier message again; with a flipped bit unless that is 0.
   case again(message: Int, bit: Int)
-  /// Fires the next timer, or reports an alarm when none is due.
-  case alarm(isEarly: Bool)
+  /// Fires the next timer, or pretends to when none is due.
+  case timer(isEarly: Bool)
   /// Answers questions to the application. It may refuse blocks and postpone requests.
   case answers(count: Int, from: Int, refuses: Bool)
   /// Completes the writes in progress.
@@ -79,7 +79,7 @@ enum ReplicaStep: Sendable {
     case 21: self = .chunk(by: small(3), index: small(2), isCorrect: draw.chance(0.7))
     case 22: self = .again(message: small(31), bit: small(1_023))
     case 23: self = .query(client: small(2), isCertified: draw.chance(0.5))
-    case 24, 25: self = .alarm(isEarly: small(7) == 7)
+    case 24, 25: self = .timer(isEarly: small(7) == 7)
     case 26, 27, 28: self = .answers(count: small(7), from: small(3), refuses: small(15) == 15)
     case 29: self = .sync
     case 30: self = .crash(kept: small(7))

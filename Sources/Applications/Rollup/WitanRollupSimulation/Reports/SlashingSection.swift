@@ -22,11 +22,11 @@ package struct SlashingSection: EventView {
   package mutating func add(_ event: Event) { trial.add(event) }
 
   /// The models that slash honest validators; nil if there is none.
-  var alarm: HTMLDocument.Block? {
+  var warning: HTMLDocument.Block? {
     let counts = trial.outcomes.map { ($0.model, $0.wronglySlashed.count) }.filter { $0.1 > 0 }
     guard !counts.isEmpty else { return nil }
     let list = counts.sorted { $0.1 > $1.1 }.map { "\(Human.count($1)) by \($0)" }.listed(by: "and")
-    return .alarm("Honest validators would be slashed: \(list).")
+    return .warning("Honest validators would be slashed: \(list).")
   }
 
   var figure: (value: String, meaning: String) {
@@ -101,7 +101,7 @@ package struct SlashingSection: EventView {
     ])
     for outcome in outcomes {
       var honest = DataTable.Cell.count(outcome.wronglySlashed.count)
-      honest.isAlarming = !outcome.wronglySlashed.isEmpty
+      honest.isWarning = !outcome.wronglySlashed.isEmpty
       table.append([
         .init(outcome.model), honest, .count(outcome.rightlySlashed.count),
         .count(outcome.missed.count),

@@ -104,13 +104,13 @@ struct ClientHarness {
   }
 
   /// The time until the request is repeated, or else until a read times out.
-  var wait: Micros? { (session.repeatsAt ?? session.alarm).map { $0 - now } }
+  var wait: Micros? { (session.repeatsAt ?? session.timerDue).map { $0 - now } }
 
   /// Lets that time pass.
   mutating func fire() {
     guard let wait else { return }
     now = now + wait
-    handle(.alarm)
+    handle(.timer)
   }
 
   /// The replicas whose faults the latest inputs revealed.

@@ -55,7 +55,7 @@ struct ClientReadTests {
           .result(member == 3 ? [] : block.encoded), to: query, at: block, from: [member])
       } else {
         client.now = client.now + .milliseconds(1)
-        client.handle(.alarm)
+        client.handle(.timer)
       }
     }
     let result = try #require(client.finished[1]).get()

@@ -158,8 +158,8 @@ struct ClientRequestTests {
     #expect(spans.first == .seconds(1))
     #expect(spans == spans.sorted())
     #expect(spans.last == .seconds(30))
-    client.handle(.alarm)
-    #expect(client.effects.isEmpty, "an early alarm has no effect")
+    client.handle(.timer)
+    #expect(client.effects.isEmpty, "an early timer has no effect")
   }
 
   @Test func `an overdue request causes a query for later epochs only after seconds`() throws {

@@ -77,7 +77,7 @@ struct ConnectedClient {
     }
   }
 
-  /// What the replicas sent to the client, and its alarm.
+  /// What the replicas sent to the client, and its timer.
   private mutating func takeEvents() -> [ClientEngine.Event] {
     var events: [ClientEngine.Event] = []
     for index in cluster.nodes.indices {
@@ -86,7 +86,7 @@ struct ConnectedClient {
       cluster.nodes[index].replies = []
       cluster.nodes[index].answers = []
     }
-    if let alarm = engine.alarmMicros, alarm <= cluster.now { events.append(.alarm) }
+    if let due = engine.timerDueMicros, due <= cluster.now { events.append(.timer) }
     return events
   }
 }

@@ -50,7 +50,7 @@ struct ConnectedClientTests {
       return ClientEngine.Event.call(try .submit([command]), tag: UInt64(key))
     }
     client.engine.handle(calls, at: client.cluster.moment)
-    try client.handle(.alarm)
+    try client.handle(.timer)
     for tag in UInt64(1)...40 { try client.outcome(of: tag) }
   }
 
@@ -207,7 +207,7 @@ struct ConnectedClientTests {
     try client.run(for: .seconds(2))
     #expect(client.completions[1] == [.failure(.unknown)])
     #expect(client.completions[2] == [.failure(.notSent(.abandoned))])
-    #expect(client.engine.unfinished == 0 && client.engine.alarm == nil)
+    #expect(client.engine.unfinished == 0 && client.engine.timerDue == nil)
   }
 
   @Test("Each call of a shared request that times out may still be executed")

@@ -22,7 +22,7 @@ struct SharedRequestTests {
     for tag in UInt64(1)...3 { try client.handle(swap(tag, size: size)) }
     try client.wait(for: 1)
     client.cluster.elapse(.milliseconds(100))
-    try client.handle(.alarm)
+    try client.handle(.timer)
     return client
   }
 

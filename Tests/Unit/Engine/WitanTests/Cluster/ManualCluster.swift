@@ -62,8 +62,10 @@ struct ManualCluster: MessageForger {
       _modify { yield &storage[0] }
     }
 
-    /// Reads the alarm in place, because a copy of the host is slow.
-    var alarm: Micros? { storage.withUnsafeBufferPointer { $0.baseAddress?.pointee.engine.alarm } }
+    /// Reads the time in place, because a copy of the host is slow.
+    var timerDue: Micros? {
+      storage.withUnsafeBufferPointer { $0.baseAddress?.pointee.engine.timerDue }
+    }
 
     func ruling(on claim: any Provable) -> Ruling {
       solverOutcome.map { Ruling($0) } ?? claim.judgeInThisProcess()
@@ -212,9 +214,9 @@ struct ManualCluster: MessageForger {
   mutating func elapse(_ span: Micros, isConnected: Bool = true) {
     let end = now + span
     if isConnected { run() }
-    while let (index, due) = nextAlarm, due <= end {
+    while let (index, due) = nextTimer, due <= end {
       now = max(now, due)
-      handle(.alarm, at: index)
+      handle(.timer, at: index)
       if isConnected { run() }
     }
     now = end
@@ -226,10 +228,10 @@ struct ManualCluster: MessageForger {
     while !isDone(self), now < end { elapse(.milliseconds(10)) }
   }
 
-  private var nextAlarm: (Int, Micros)? {
+  private var nextTimer: (Int, Micros)? {
     var next: (Int, Micros)?
     for index in correct where nodes[index].isUp {
-      guard let due = nodes[index].alarm else { continue }
+      guard let due = nodes[index].timerDue else { continue }
       if let next, next.1 <= due { continue }
       next = (index, due)
     }

@@ -73,7 +73,7 @@ struct Node<World: Environment> {
     try performActions()
   }
 
-  /// Call this for each received frame and closed connection, and with `.alarm` when `host.alarm` is due.
+  /// Call this for each received frame and closed connection, and with `.timer` at `host.timerDue`.
   mutating func handle(_ event: HostEvent) throws {
     host.handle(event, at: world.now)
     try performActions()

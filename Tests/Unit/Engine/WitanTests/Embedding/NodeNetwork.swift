@@ -162,8 +162,8 @@ struct NodeNetwork {
   private mutating func wait() throws {
     for (index, machine) in machines.enumerated() {
       machine.elapsed = machine.elapsed + .milliseconds(50)
-      try run(index) { try $0.handle(.alarm) }
-      #expect(nodes[index].host.engine.alarm.map { $0 > machine.now.uptime } == true)
+      try run(index) { try $0.handle(.timer) }
+      #expect(nodes[index].host.engine.timerDue.map { $0 > machine.now.uptime } == true)
     }
   }
 

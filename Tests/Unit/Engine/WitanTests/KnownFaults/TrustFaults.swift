@@ -110,7 +110,7 @@ struct TrustFaults {
       client.handle(.read(tag: 8, question: [1], .fast()))
       #expect(client.finished[8] == (days < 14 ? nil : .failure(.notSent(.expired))))
       #expect((client.finished[7] == nil) == (days < 14))
-      #expect((client.session.alarm != nil) == (days < 14))
+      #expect((client.session.timerDue != nil) == (days < 14))
       #expect(client.session.unfinished == (days < 14 ? 2 : 0))
     }
   }

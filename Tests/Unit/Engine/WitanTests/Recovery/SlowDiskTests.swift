@@ -133,10 +133,10 @@ struct SlowDiskTests {
     }
     let proposal = try host.verifier.verify(cluster.propose(cluster.blocks(1...1)[0], by: 0))
     #expect(view(after: .message(proposal)) == 0)
-    #expect(view(after: .alarm, milliseconds: 3_000) == 0)
+    #expect(view(after: .timer, milliseconds: 3_000) == 0)
     #expect(view(after: .written(journalSize: 1)) == 0)
-    #expect(view(after: .alarm, milliseconds: 1_900) == 0)
-    #expect(view(after: .alarm, milliseconds: 3_000) == 1)
+    #expect(view(after: .timer, milliseconds: 1_900) == 0)
+    #expect(view(after: .timer, milliseconds: 3_000) == 1)
   }
 
   // Red if a rewritten journal omits records that aren't archived yet.

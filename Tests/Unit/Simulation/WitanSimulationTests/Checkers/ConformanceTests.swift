@@ -38,7 +38,7 @@ struct ConformanceTests {
     func flushJournal() {
       var machine = run.cluster.machines[2]
       machine.host.flushJournal()
-      machine.queue(.alarm, on: &run.cluster.fabric)
+      machine.queue(.timer, on: &run.cluster.fabric)
       run.cluster.machines[2] = machine
       run.pass(until: run.cluster.now)
     }

@@ -44,7 +44,7 @@ struct DeterminismTests {
     var span: Micros = .milliseconds(5)
     let found = try Determinism(of: configuration, blocks: 10, until: .seconds(20)) {
       // Wakes a client without a reason, before any message arrives.
-      $0.cluster.fabric.queue.schedule(.clientAlarm, node: 0, at: span)
+      $0.cluster.fabric.queue.schedule(.clientTimer, node: 0, at: span)
       span = .milliseconds(7)
     }
     #expect(found.divergence != nil)

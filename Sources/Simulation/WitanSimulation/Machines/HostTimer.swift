@@ -1,7 +1,7 @@
 import Witan
 
-/// The one event that wakes a host for its next timer.
-struct HostAlarm: Sendable {
+/// The one event that wakes a host when its timer is due.
+struct HostTimer: Sendable {
   /// The time on the machine's clock for which it is set.
   private var due: Micros?
   /// The number of its event. Events with earlier numbers are ignored.
@@ -9,7 +9,7 @@ struct HostAlarm: Sendable {
 
   var isSet: Bool { due != nil }
 
-  /// Brings the alarm forward. An early alarm finds nothing to do, and is set again.
+  /// Brings the timer forward. An early timer finds nothing to do, and is set again.
   mutating func set(
     for time: Micros, by clock: LocalClock, of machine: Int, on fabric: inout Fabric
   ) {
@@ -17,7 +17,7 @@ struct HostAlarm: Sendable {
     due = time
     number &+= 1
     let span = clock.span(time - clock.monotonic(at: fabric.now))
-    fabric.queue.schedule(.alarm, node: machine, number: number, at: fabric.now + span)
+    fabric.queue.schedule(.timer, node: machine, number: number, at: fabric.now + span)
   }
 
   func isAwaited(_ event: ScheduledEvent) -> Bool { isSet && event.number == number }
