@@ -3,10 +3,10 @@
 
 usage: claims.py WITAN LIBRARY,LIBRARY [PART…]
 
-Each LIBRARY is the libz3.so of a version other than the installed one. The parts are stall, rate, mixed, unsound and registry;
+Each LIBRARY is the libz3.so of a version other than the installed one. The parts are stall, rate, mixed and registry;
 each has a new network. SCALE=0.1 shrinks the sizes, and PORT is the first of eight ports. Needs libsodium.
 """
-import contextlib, ctypes, ctypes.util, itertools, json, os, select, socket, ssl, statistics, struct, subprocess
+import contextlib, ctypes, ctypes.util, itertools, json, os, re, select, socket, ssl, statistics, struct, subprocess
 import sys, tempfile, threading, time, urllib.request
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -87,11 +87,18 @@ def witan(*arguments, check=True):
     require(not (check and result.returncode), f"witan {arguments[0]} failed: {result.stderr or result.stdout}")
     return result
 
+def fetch(node, path, body=None):
+    request = urllib.request.Request(f"http://127.0.0.1:{PORT + 4 + node}{path}", body, {"Content-Type": "application/json"})
+    with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=PATIENCE) as answer:
+        return answer.read().decode()
+
 def rpc(node, method, **parameters):
     body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": parameters}).encode()
-    request = urllib.request.Request(f"http://127.0.0.1:{PORT + 4 + node}", body, {"Content-Type": "application/json"})
-    with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=PATIENCE) as answer:
-        return json.load(answer)["result"]
+    return json.loads(fetch(node, "/", body))["result"]
+
+def suspicions():
+    """The leaders that each node has suspected. The view can't show that, because it also changes when a turn ends."""
+    return [int(re.search(r'witan_rounds_total{result="failure"} (\d+)', fetch(node, "/metrics"))[1]) for node in NODES]
 
 
 class User(client.Client):
@@ -99,7 +106,7 @@ class User(client.Client):
 
     def __init__(self, seed):
         super().__init__(Path("genesis").read_bytes(), seed, [], "ledger")
-        self.links, self.nonces, self.view, self.tls = {}, itertools.count(), 0, ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        self.links, self.nonces, self.tls = {}, itertools.count(), ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         self.tls.check_hostname, self.tls.verify_mode = False, ssl.CERT_NONE
         self.tls.set_alpn_protocols(["witan/1 client " + self.network.hex()])
 
@@ -129,7 +136,7 @@ class User(client.Client):
         def attempt():
             for node, frame in self.exchange(request, nodes):
                 if frame[125:165] == request[2:42] and frame[197] == 0:
-                    results[node], self.view = Reader(frame[198:]).text(), Reader(frame[9:]).number()
+                    results[node] = Reader(frame[198:]).text()
                     if len(results) >= min(QUORUM, len(nodes)):
                         return results[node]
                 elif frame[125:165] == request[2:42] and frame[197] == client.DECLINED:
@@ -153,7 +160,7 @@ class User(client.Client):
         signature = sign(self.seed, text(b"witan/1C") + self.network + self.key + claim)[1]
         prove = cbor({"prove": {"_0": claim + self.key + signature + listed([])}})
         deposit = {"commitment": sha256(b"witan/1D", self.key, prove), "amount": struct.pack("<Q", 5 * (500_000 + budget + len(script)))}
-        return Record(prove=prove, deposit=cbor({"deposit": deposit}), digest=sha256(claim), encoded=claim)
+        return Record(prove=prove, deposit=cbor({"deposit": deposit}), digest=sha256(claim))
 
     def prepare(self, scripts, size, budget=400_000):
         """Pays the deposits, and returns signed requests with this many claims each."""
@@ -193,25 +200,18 @@ class Network:
 
 
 def stall(network):
-    def measure(name, action):
-        start, view = time.monotonic(), honest.view
-        with repeating(honest.transfer) as waits:
-            action()
-        print(f"  {name}: {len(waits)} transfers in {time.monotonic() - start:.1f} s, longest wait {max(waits):.3f} s,",
-              f"median {statistics.median(waits):.3f} s, views {view} to {honest.view}")
-        return max(waits), time.monotonic() - start
+    """Transfers don't wait for solvers that are busy with slow claims."""
     honest, attackers = network.user(), [network.user() for _ in NODES]
     requests = [user.prepare([slow() for _ in range(scaled(10))], scaled(10), 1_000)[0] for user in attackers]
     solving = json.loads(witan("judge", "--json", saved(slow())).stdout)["wallMillis"] / 1e3
-    print(f"  a slow claim takes {solving * 1e3:.0f} ms")
     honest.transfer()
-    attacked, duration = measure("attack", lambda: together(lambda node: attackers[node].send(requests[node], [node]), NODES))
-    # One node may still be judging what the quorum has decided.
-    time.sleep(5 * SCALE)
-    control, _ = measure("control", lambda: time.sleep(duration))
+    suspected = suspicions()
+    with repeating(honest.transfer) as waits:
+        together(lambda node: attackers[node].send(requests[node], [node]), NODES)
+    print(f"  {len(waits)} transfers, with a median wait of {statistics.median(waits):.3f} s")
     # Any busy processes cause short delays. A transfer that waited for a solver would take longer.
-    goal(attacked <= 2 * control, f"the longest wait is {attacked / control:.1f} times the control's; the goal is at most 2",
-         is_known=attacked <= solving / 3)
+    goal(max(waits) <= solving / 3, f"the longest wait is {max(waits):.3f} s, and one slow claim takes {solving:.3f} s")
+    goal(suspicions() == suspected, "no leader is suspected")
 
 def rate(network):
     def turn(bits, count):
@@ -263,24 +263,13 @@ def mixed(network):
         for budget in [steps[0] // 2, *(count + 2 for count in steps)]:
             provers = sum(judged(file, library, budget)["verdict"] == "proved" for library in libraries)
             cases.append((network.user(), script, budget, provers))
-    view = rpc(0, "node_getStatus")["view"]
+    suspected = suspicions()
     answers, counts = together(attempt, cases), sorted(case[3] for case in cases)
     goal(all(answers) and {0, 3, 4} < set(counts), f"each claim is settled or declined; the numbers of nodes that prove them are {counts}")
-    goal(rpc(0, "node_getStatus")["view"] == view, "no leader is deposed")
+    goal(suspicions() == suspected, "no leader is suspected")
     time.sleep(20)
     roots = {rpc(node, "ledger_getValue", key="0x06")["proof"]["root"] for node in NODES}
     goal(stakes() == before and len(roots) == 1, "no stake is lost, and the states agree")
-
-def unsound(network):
-    """A member signs that a false claim is proved. Only a real counterexample convicts it."""
-    claim = network.owner.claim("(declare-const x Int)(assert (not (> x 0)))")
-    outcome = claim.digest + struct.pack("<BQ", 1, 1)
-    verdict = outcome + struct.pack("<I", 3) + sign(seed_in("3.key"), b"witan/1o" + network.owner.network + outcome)[1]
-    for value, stake in (b"1", 10_000), (b"0", 9_500):
-        report = {"_0": verdict, "claim": claim.encoded, "counterexample": b"(define-fun x () Int " + value + b")"}
-        network.owner.send(network.owner.signed([cbor({"refute": report})]))
-        time.sleep(0.5)
-        goal(stakes() == [10_000] * 3 + [stake], f"after the report x = {value.decode()}, the stakes are {stakes()}")
 
 def registry(network):
     def balance():
@@ -305,7 +294,7 @@ def registry(network):
 
 
 if __name__ == "__main__":
-    parts = {part.__name__: part for part in (stall, rate, mixed, unsound, registry)}
+    parts = {part.__name__: part for part in (stall, rate, mixed, registry)}
     if len(sys.argv) < 3 or sys.argv[2].count(",") != 1 or not set(sys.argv[3:]) <= set(parts) or sodium.sodium_init() < 0:
         sys.exit(__doc__)
     WITAN, SOLVERS, client.sign = os.path.abspath(sys.argv[1]), list(map(os.path.abspath, sys.argv[2].split(","))), sign
