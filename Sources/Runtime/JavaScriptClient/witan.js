@@ -614,7 +614,7 @@ export class Client {
     }
   }
 
-  /** The longer a call has taken, the longer the gateway waits for the last members. A slow one may be needed to outvote a liar. */
+  /** The longer a call has taken, the longer the gateway waits for the last members. A slow one may be needed if another is faulty. */
   #relay(request, signal) {
     return this.#post(`requests?wait=${Math.round(performance.now() - signal.began)}&`, join([1, 32], request), signal)
   }
