@@ -152,7 +152,8 @@ package struct Machine: HostHarness, Sendable {
   mutating func intercept<Result>(_ body: (inout Interceptor, inout Machine) -> Result?) -> Result?
   {
     guard var interceptor = interceptor.take() else { return nil }
-    defer { self.interceptor = consume interceptor }
+    // Don't add `consume`: inside `defer`, unoptimised code of Swift 6.3 frees the value twice.
+    defer { self.interceptor = interceptor }
     return body(&interceptor, &self)
   }
 
