@@ -14,6 +14,8 @@ public struct ExecutionJob: Sendable {
     fileprivate let deadline: Timestamp?
 
     public var execution: Execution { job.execution }
+    /// The cost of the requests that ran.
+    package var cost: Int { result.costs.reduce(0, +) }
   }
 
   fileprivate let execution: Execution

@@ -262,6 +262,7 @@ extension Scenario {
     case .directDelivery: return !usesInbox
     case .slowWork:
       return saveTime != nil || queryTime != nil || solverTime != nil || executionTime != nil
+        || !unitTimes.isEmpty
     case .digests: return digestThreshold < Parameters().digestThreshold
     case .runs: return deltaThreshold < Parameters().deltaThreshold
     case .longAbsence: return faults.count { $0.feature == .governance } >= Bounds.lineage

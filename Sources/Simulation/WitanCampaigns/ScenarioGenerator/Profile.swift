@@ -114,7 +114,10 @@ public enum Profile: String, CaseIterable, Sendable {
     case .strategies, .operations:
       Adversaries.all.map(\.name).filter { $0 != Adversaries.flooder }
     case .overload:
-      ["flooding-peer", "stale-replays", "view-change-storm", "censoring-leader", "slow-leader"]
+      [
+        "flooding-peer", "stale-replays", "view-change-storm", "censoring-leader", "slow-leader",
+        "slow-blocks", "request-copier",
+      ]
     case .canary: ["equivocating-leader", "double-voter", Adversaries.twin]
     case .default, .byzantine, .partition, .crash: Adversaries.all.map(\.name)
     }

@@ -213,6 +213,13 @@ struct ScenarioDraft {
 
   /// Times for the work that a node does on other threads.
   mutating func drawWorkTimes(_ draw: inout Draw) {
+    // These adversaries attack with the time that their requests take.
+    if scenario.cast.contains(where: [Adversaries.slowBlocks, Adversaries.requestCopier].contains) {
+      let most = max(1, scenario.viewTimeout.rawValue / 1_000)
+      scenario.unitTimes = (0..<draw.integer(in: 1...3)).map { _ in
+        Micros(draw.integer(in: most / 4...most))
+      }
+    }
     guard draw.chance(profile.share(of: .slowWork)) else { return }
     func time(upTo most: Micros) -> Distribution {
       .uniform(low: 0, high: min(most, .milliseconds(draw.pick([2, 20, 200]) ?? 2)).rawValue)

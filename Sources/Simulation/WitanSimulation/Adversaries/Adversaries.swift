@@ -55,6 +55,8 @@ public enum Adversaries {
   package static let twin = "twins"
   package static let replayer = "stale-replays"
   package static let liar = "liar"
+  package static let slowBlocks = "slow-blocks"
+  package static let requestCopier = "request-copier"
 
   public static func named(_ name: String) -> Behaviour? { all.first { $0.name == name } }
 
@@ -90,6 +92,12 @@ public enum Adversaries {
     Behaviour(
       epochChurner, "Censors, and changes its voting power to end each epoch early.",
       EpochChurner()),
+    Behaviour(
+      slowBlocks, "Fills each slot with valid, expensive requests, and skips that work itself.",
+      SlowBlocks()),
+    Behaviour(
+      requestCopier, "Delivers the clients' requests first, behind a backlog of its own.",
+      RequestCopier()),
     Behaviour(
       windowFiller, "Fills the window with large proposals that follow a missing one.",
       WindowFiller()),

@@ -9,6 +9,8 @@ public struct AdversaryContext: Sendable {
     case send(Message, to: Audience, after: Micros)
     /// Sends a client's request after a delay.
     case ask(Request, of: Audience, after: Micros)
+    /// Sends a client's request from another address, and faster than any link.
+    case rush(Request, to: Audience, from: UInt32)
     /// Sends a client's query.
     case query(Query, of: Audience)
     /// Calls the adversary's `wake` after a delay.
@@ -16,6 +18,9 @@ public struct AdversaryContext: Sendable {
     /// Crashes its machine, and restarts it after a while.
     case crash(for: Micros)
   }
+
+  /// The number of addresses from which all adversaries together can send as clients.
+  static let addresses: UInt32 = 5
 
   public let now: Micros
   /// The index of the machine. Twins are two machines with one replica ID.
@@ -59,6 +64,7 @@ public struct AdversaryContext: Sendable {
   public var needsDeposit: Bool { application == .deposits }
   /// The victims that the role names, if any.
   public internal(set) var victims: NodeSet?
+  var keys = SimulatedKeys()
   /// The last term in which it served, if it acts after its retirement.
   var term: Term?
   /// The adversary's own random choices.
@@ -148,6 +154,11 @@ public struct AdversaryContext: Sendable {
     acts.append(.ask(request, of: audience, after: delay))
   }
 
+  /// Delivers a request to the other replicas at once, from one of the adversaries' `addresses`.
+  mutating func rush(_ request: Request, from address: UInt32) {
+    acts.append(.rush(request, to: .all, from: address))
+  }
+
   public mutating func ask(_ query: Query, of audience: Audience = .all) {
     acts.append(.query(query, of: audience))
   }
@@ -180,12 +191,21 @@ public struct AdversaryContext: Sendable {
   public func request(
     _ number: UInt64, _ operations: [[UInt8]], expiry: SequenceNumber? = nil
   ) -> Request? {
-    signer(of: id).map {
-      Request(
-        number: number,
-        expiry: expiry ?? executed.advanced(by: max(1, parameters.sessionHorizon / 4)),
-        operations: operations, signer: $0, chain: chain)
-    }
+    signer(of: id).map { request(number, operations, expiry: expiry, by: $0) }
+  }
+
+  /// The same, signed with one of the keys that this machine has as a client.
+  func request(_ number: UInt64, _ operations: [[UInt8]], asClient key: UInt16) -> Request? {
+    keys[1 << 32 + machine << 16 + Int(key)].map { request(number, operations, by: $0) }
+  }
+
+  private func request(
+    _ number: UInt64, _ operations: [[UInt8]], expiry: SequenceNumber? = nil, by signer: Signer
+  ) -> Request {
+    Request(
+      number: number,
+      expiry: expiry ?? executed.advanced(by: max(1, parameters.sessionHorizon / 4)),
+      operations: operations, signer: signer, chain: chain)
   }
 
   /// The coalition's key for a replica: the one that the members know, or else the first.

@@ -168,6 +168,7 @@ struct Interceptor: Sendable {
       genesis: environment.genesis, application: environment.configuration.application,
       hasClaims: environment.configuration.judging != .none,
       coalition: exchange(&environment.coalitions[coalition], with: Coalition()))
+    context.keys = environment.configuration.keys
     let wasFaulty = adversary.isFaulty
     body(&adversary, &context)
 
@@ -213,6 +214,13 @@ struct Interceptor: Sendable {
     case .ask(let request, let audience, let delay):
       let targets = receivers(audience).flatMap(fabric.homes(of:))
       fabric.post(.request(request), from: index, to: targets, at: fabric.now + delay)
+    case .rush(let request, let audience, let address):
+      for target in receivers(audience).flatMap(fabric.homes(of:)) {
+        let packet = fabric.packets.add(
+          .request(request), from: index, size: Fabric.clientMessageSize)
+        fabric.packets[packet].address = address
+        fabric.schedule(packet, for: target, at: fabric.now)
+      }
     case .query(let query, let audience):
       let targets = receivers(audience).flatMap(fabric.homes(of:))
       fabric.post(.query(query), from: index, to: targets, at: fabric.now)

@@ -47,7 +47,7 @@ package struct MisbehaviourCounts: Hashable, Sendable {
       case .send(let other, let audience, _):
         let isHonest = message.map(other.isSame) ?? false
         if !isHonest, audience != .only([]) { fabricated += 1 }
-      case .ask(_, let audience, _), .query(_, let audience):
+      case .ask(_, let audience, _), .rush(_, let audience, _), .query(_, let audience):
         if audience != .only([]) { fabricated += 1 }
       case .crash: crashes += 1
       case .wake: break

@@ -159,6 +159,8 @@ extension AdversaryContext {
         .send(message, to: audience.among(victims), after: delay)
       case .ask(let request, let audience, let delay):
         .ask(request, of: audience.among(victims), after: delay)
+      case .rush(let request, let audience, let address):
+        .rush(request, to: audience.among(victims), from: address)
       case .query(let query, let audience): .query(query, of: audience.among(victims))
       case .wake, .crash: act
       }

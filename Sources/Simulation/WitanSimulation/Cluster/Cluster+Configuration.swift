@@ -36,6 +36,8 @@ extension Cluster {
     package var executionTime: Distribution?
     /// The further time for each command of a block.
     package var commandTime: Micros = 0
+    /// The further time for each unit of a block's cost, by replica: see ``Scenario/unitTimes``.
+    package var unitTimes: [Micros] = []
     /// The number of successive clients that share an address.
     package var clientsPerAddress = 1
     package var solverTime: Distribution?
@@ -104,15 +106,14 @@ extension Cluster {
       }
     }
 
+    var keys: SimulatedKeys { SimulatedKeys(seed: seed, areReal: usesRealSignatures) }
+
     /// The keys with some indices. Replicas come first, then clients, then administrators.
-    func signers(_ indices: Range<Int>) -> [Signer] {
-      let authority = SimulatedAuthority(seed: seed)
-      return indices.map { UInt64($0) }.compactMap { index in
-        guard usesRealSignatures else { return authority.signer(index) }
-        return Ed25519.SecretKey(seed: SHA256.hash(seed.encoded + index.encoded).bytes).map {
-          Signer($0)
-        }
-      }
+    func signers(_ indices: Range<Int>) -> [Signer] { indices.compactMap { keys[$0] } }
+
+    /// The time that a replica needs for a unit of budget.
+    func unitTime(of replica: ReplicaID) -> Micros {
+      unitTimes.isEmpty ? 0 : unitTimes[Int(replica.rawValue) % unitTimes.count]
     }
 
     /// The genesis, and the application in its first state.
@@ -178,5 +179,18 @@ extension Cluster {
 
     /// The time for a sync while the disk has no fault.
     var usualSyncTime: Micros { max(syncTime, costs.sync) }
+  }
+}
+
+/// All keys of a simulation, by their indices.
+struct SimulatedKeys: Sendable {
+  var seed: UInt64 = 0
+  /// Whether they are keys of Ed25519.
+  var areReal = false
+
+  subscript(index: Int) -> Signer? {
+    guard areReal else { return SimulatedAuthority(seed: seed).signer(UInt64(index)) }
+    let secret = Ed25519.SecretKey(seed: SHA256.hash(seed.encoded + UInt64(index).encoded).bytes)
+    return secret.map { Signer($0) }
   }
 }

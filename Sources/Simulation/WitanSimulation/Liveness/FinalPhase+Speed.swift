@@ -21,6 +21,8 @@ extension FinalPhase {
   mutating func demandSpeed() throws {
     // A client gives up on a slow query, and reads through a block instead.
     run.cluster.configuration.queryTime = nil
+    // The samples count message delays, whatever their commands cost.
+    run.cluster.configuration.unitTimes = []
     try demand(within: limit) { phase in
       let hasBacklog = phase.members.allSatisfy {
         phase.run.cluster.machines[$0].host.waitingRequests > 0

@@ -43,6 +43,7 @@ extension Machine {
     let isAsked =
       observed.contains(.seam) || processor.hasCosts || bug != nil || actionsLeft != nil
       || environment.configuration.executionTime != nil
+      || !environment.configuration.unitTimes.isEmpty
     let topics: Question.Topics =
       if !isHonest { .all } else if isAsked { [.judging, .blocks] } else {
         environment.configuration.validationTime == nil ? [] : .judging
@@ -179,7 +180,7 @@ extension Machine {
     default: break
     }
     begin(action)
-    guard let span = tasks.duration(of: action, on: disk, in: environment.configuration) else {
+    guard var span = tasks.duration(of: action, on: disk, in: environment.configuration) else {
       return finish(action, job: nil, in: &environment)
     }
     var job: ExecutionJob?
@@ -187,6 +188,10 @@ extension Machine {
     if case .ask(.execute(let execution)) = action {
       job = host.begin(execution)
       isRefused = job == nil
+      // A trial run shows what the block will cost. Adversaries skip that work.
+      if isHonest, case let time = environment.configuration.unitTime(of: id), time > 0 {
+        span = span + time * UInt64(job?.run().cost ?? 0)
+      }
     }
     let number = tasks.add(action, job: job)
     if isRefused { tasks.remove(number) }

@@ -71,7 +71,7 @@ extension Machine {
     // A message that fails verification never reaches the replica.
     environment.fabric.emitLoss(packet, to: index)
     guard !usesInbox else { return queueFrame(packet, in: &environment) }
-    let connection = UInt64(environment.fabric.packets[packet].sender)
+    let connection = environment.fabric.packets[packet].connection
     switch environment.fabric.packets.verification(at: packet) {
     case .request(let request)?:
       remember(.request(request.value), in: &environment)
@@ -106,7 +106,7 @@ extension Machine {
   @inline(never)
   private mutating func queueFrame(_ packet: UInt32, in environment: inout Environment) {
     let sender = environment.fabric.packets[packet].sender
-    var source = FrameSource.client(UInt64(sender))
+    var source = FrameSource.client(environment.fabric.packets[packet].connection)
     switch environment.fabric.packets.content(at: packet) {
     case .message, .frame: source = .replica(environment.fabric.names[sender])
     case .request(let request): environment.fabric.emit(.deliveries, index, .requested(request))

@@ -61,7 +61,8 @@ struct Tasks: Sendable {
     case .ask(.execute(let execution)):
       let commands = execution.requests.reduce(0) { $0 + $1.commands.count }
       let work = configuration.commandTime * UInt64(commands)
-      return sample(configuration.executionTime).map { $0 + work }
+      if let time = sample(configuration.executionTime) { return time + work }
+      return configuration.unitTimes.isEmpty ? nil : work
     case .solve: return sample(configuration.solverTime)
     // A block is delayed even if its requests were checked before: an immediate response would test
     // less.

@@ -27,6 +27,11 @@ enum Packet {
     let size: Int
     /// The number of pending arrivals.
     var pending = 0
+    /// The address from which an adversary sends as a client, unless it is its machine's.
+    var address: UInt32?
+
+    /// The number of a client's connection: that of its node, or one beyond all nodes.
+    var connection: UInt64 { address.map { 1 << 24 + UInt64($0) } ?? UInt64(sender) }
   }
 }
 

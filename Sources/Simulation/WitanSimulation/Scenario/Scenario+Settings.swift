@@ -53,6 +53,9 @@ extension Scenario {
     Setting(
       "execution-time", \.executionTime, .distribution,
       "time an application needs to execute a block"),
+    Setting(
+      "unit-times", \.unitTimes, .list(of: .duration(), count: 1...4_096, example: "1ms,1ms,3ms"),
+      "time each replica needs to execute a unit of budget; a short list is repeated"),
     Setting("solver-time", \.solverTime, .distribution, "time the solver needs for a claim"),
     Setting("undecided", \.undecided, .probability, "share of claims that each solver leaves open"),
     Setting("wrong-solvers", \.wrongSolvers, .oneOf(), "members whose solvers prove false claims"),

@@ -95,6 +95,9 @@ public struct Scenario: Hashable, Sendable {
   public var saveTime: Distribution?
   public var queryTime: Distribution?
   public var solverTime: Distribution?
+  /// The time that each replica needs for a unit of budget when it executes a block. A short list is
+  /// repeated, and an empty one means no time. Byzantine replicas skip that work.
+  public var unitTimes: [Micros] = []
   /// The network's parameters with these names.
   public var digestThreshold = Parameters().digestThreshold
   public var deltaThreshold = Parameters().deltaThreshold
@@ -183,6 +186,7 @@ public struct Scenario: Hashable, Sendable {
     configuration.delivery = usesInbox ? .inbox : .direct
     configuration.saveTime = saveTime
     configuration.executionTime = executionTime
+    configuration.unitTimes = unitTimes
     configuration.queryTime = queryTime
     configuration.solverTime = solverTime
     configuration.undecided = undecided

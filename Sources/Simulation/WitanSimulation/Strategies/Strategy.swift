@@ -106,7 +106,7 @@ struct Strategy: Adversary {
       case .wake(let span):
         timers.append((rule, context.now + span))
         acts.append(act)
-      case .ask, .query, .crash: acts.append(act)
+      case .ask, .rush, .query, .crash: acts.append(act)
       }
     }
     context.acts.removeAll(keepingCapacity: true)
