@@ -153,6 +153,10 @@ struct Pacemaker: Sendable {
   mutating func beginView(at now: Micros) {
     progressAt = now
     hasExecuted = false
+    beginTurn(at: now)
+  }
+
+  mutating func beginTurn(at now: Micros) {
     used = 0
     countedAt = now
     stopsAt = now

@@ -291,6 +291,27 @@ extension Replica {
 
   // MARK: Votes
 
+  /// The last sequence at which this replica votes for a new block.
+  ///
+  /// Decided blocks run in order, so every later request waits for them. Without this limit, a faulty
+  /// leader could have a whole window of slow blocks decided, and refill it in each of its turns. A
+  /// replica that is behind the stable checkpoint counts from there, because a quorum has executed it.
+  @inline(__always)
+  var lastVotable: SequenceNumber {
+    max(window.low, execution.executed).advanced(by: Proposer.depth)
+  }
+
+  /// Votes for the blocks that `lastVotable` has reached since the last call.
+  @inline(__always)
+  mutating func castDeferredVotes(into effects: inout Effects) {
+    let last = lastVotable
+    var sequence = max(exchange(&formerLastVotable, with: last), window.low, execution.executed)
+    while sequence < last, window.contains(sequence.next) {
+      sequence = sequence.next
+      if window[sequence].state == .valid { advance(from: sequence, into: &effects) }
+    }
+  }
+
   /// Votes for a valid block: the leader with the pre-prepare, in sequence order, and backups with
   /// a prepare. One record for the whole view stands for these votes, so that they need no sync.
   private mutating func vote(at sequence: SequenceNumber, into effects: inout Effects) -> Bool {
@@ -298,7 +319,7 @@ extension Replica {
       let digest = window[sequence].proposedDigest
     else { return false }
     if !isSelected(sequence) {
-      guard !isAbstaining else { return false }
+      guard !isAbstaining, sequence <= lastVotable else { return false }
       if case let present = ViewID(view, in: position.epoch), preparing != present {
         preparing = present
         effects.append(.persist(.preparing(present)))

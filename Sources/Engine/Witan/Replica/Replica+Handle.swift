@@ -116,6 +116,7 @@ extension Replica {
     if feeding.hasSubscribers { feedSubscribers(into: &effects) }
     if rejoining != nil { endRejoining(into: &effects) }
     if isAbstaining, isLeader { leave(for: view.next, because: nil, into: &effects) }
+    castDeferredVotes(into: &effects)
     executeNext(into: &effects)
     askForRequests(into: &effects)
     watchLeader()

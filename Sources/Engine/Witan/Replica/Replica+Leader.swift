@@ -36,10 +36,12 @@ extension Replica {
     }
     if let next = awaitedProposal, let proposal = window[next].proposal {
       // A leader doesn't know how long other replicas need to validate its block, nor a replica how
-      // long its own application still needs.
+      // long its own application still needs. Other backups may also have to execute or save before
+      // they vote, which takes them about as long as it took here.
       let validationTime =
         isLeader || proposal.state == .asked
-        ? Micros(parameters.viewTimeout) : proposal.validationTime
+        ? Micros(parameters.viewTimeout)
+        : max(proposal.validationTime, proposer.demand.validationTime)
       return (
         max(pacemaker.progressAt, proposal.acceptedAt),
         pacemaker.viewTimeout + pacemaker.grant(validationTime)
@@ -65,6 +67,9 @@ extension Replica {
       pacemaker.record(left: wait.since + wait.limit - now)
     }
     guard phase == .active else { return }
+    // A turn begins once the blocks of earlier views are executed. The leader proposes nothing behind
+    // them, so a faulty predecessor could otherwise use up the turns of all correct leaders.
+    if execution.inFlight != nil, isSelected(executed.next) { pacemaker.beginTurn(at: now) }
     // A rejoining member needs later views.
     let hasWork = proposer.demand.hasRequests || proposer.demand.needsBlock || awaitsRejoining
     pacemaker.count(hasWork: hasWork || awaitedProposal != nil, at: now)

@@ -1,8 +1,8 @@
 /// The state of a leader. Its proposals are handled like any other from the moment they are made;
 /// its vote is the pre-prepare.
 struct Proposer: Sendable {
-  /// The number of undecided blocks in flight: enough to fill the round trips, few enough that
-  /// requests gather into batches under load.
+  /// The number of blocks by which proposals and votes may be ahead of execution. That is enough to
+  /// fill the round trips, and a request may have to wait for all of them.
   static let depth: UInt64 = 16
 
   var demand = Demand()
@@ -43,16 +43,15 @@ extension Replica {
 
   /// The sequence of the leader's next block, or nil if the pipeline or the window is full.
   var nextToPropose: SequenceNumber? {
-    let undecided = firstUndecided
-    var sequence = undecided
+    var sequence = firstUndecided
     while window.contains(sequence),
       window[sequence].proposal != nil || window[sequence].isDecided
     {
       sequence = sequence.next
     }
-    guard window.contains(sequence), sequence.distance(after: undecided) < Proposer.depth,
-      !endsEpoch(before: sequence)
-    else { return nil }
+    guard window.contains(sequence), sequence <= lastVotable, !endsEpoch(before: sequence) else {
+      return nil
+    }
     return sequence
   }
 

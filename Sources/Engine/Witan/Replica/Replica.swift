@@ -63,6 +63,8 @@ public struct Replica: Sendable {
   /// The blocks that the application is validating, oldest first.
   var awaitedVerdicts: [(digest: Digest, sequence: SequenceNumber)] = []
   var early: EarlyMessages
+  /// The value of `lastVotable` when the replica last looked for deferred votes.
+  var formerLastVotable: SequenceNumber = 0
   @usableFromInline var execution: ExecutionState
 
   // View changes.

@@ -99,7 +99,7 @@ struct WithheldBlockTests {
   // Red if the blocks are requested one after the other.
   @Test("A leader requests all blocks that it lacks at once")
   func asksAtOnce() throws {
-    var cluster = try lockedAlone(256)
+    var cluster = try lockedAlone(Proposer.depth)
     var delays = 0
     while cluster[5].phase == .changingView, delays < 10 {
       let envelopes = cluster.inFlight

@@ -200,13 +200,26 @@ struct BlockBlameFaults {
       $0.window = 64
     }
     cluster.withhold(.execute)
-    for client in UInt64(1)...40 {
+    for client in UInt64(1)...15 {
       try cluster.execute(1, by: client)
     }
     cluster.crash(0)
     try cluster.submit(cluster.request(1, by: 99), to: [1, 2, 3])
     for index in 1...3 { cluster.suspectLeader(at: index) }
     cluster.elapse(.seconds(1))
-    #expect((1...3).allSatisfy { cluster[$0].view == 1 && cluster.decided(by: $0).count == 41 })
+    #expect((1...3).allSatisfy { cluster[$0].view == 1 && cluster.decided(by: $0).count == 16 })
+  }
+
+  @Test func `a backup votes only 16 blocks ahead of its execution, and then for the rest`() throws
+  {
+    var cluster = try ManualCluster(4, faulty: [0])
+    cluster.withhold(.execute)
+    for block in cluster.blocks(1...40, client: 9) {
+      cluster.broadcast(cluster.propose(block, by: 0))
+    }
+    #expect((1...3).allSatisfy { cluster.decided(by: $0).count == 16 })
+    cluster.answerWithheld()
+    cluster.run()
+    #expect((1...3).allSatisfy { cluster.decided(by: $0).count > 16 })
   }
 }
