@@ -278,7 +278,9 @@ extension Replica {
       if let block = window[sequence].block(digest) {
         window[sequence].keep(block)
         effects.append(.persist(.block(block)))
-        effects.append(.proposed(block))
+        // An executed block doesn't run again. If it had no budget left for some requests, they must
+        // stay ready for a later block.
+        if sequence > executed { effects.append(.proposed(block)) }
         advance(from: sequence, into: &effects)
       } else {
         requestBlock(digest, at: sequence, into: &effects)
