@@ -18,14 +18,14 @@ struct ClaimScheduler: Sendable {
   /// A question whose response needs further rulings.
   private struct Waiting: Sendable {
     let question: Question
-    /// Nil for a block.
-    let sender: Sender?
+    /// Those that have delivered the request. Empty for a block.
+    var senders: [Sender]
     /// The rulings so far. Unlike the caches, they include those that depend on the moment.
     var rulings = Rulings()
     /// The claims without a ruling, and those of them that no job has begun with.
     var open: Set<Digest> = []
     var unstarted: ArraySlice<Item> = []
-    var ticket: FairQueue<Sender?, Digest>.Ticket?
+    var tickets: [FairQueue<Sender, Digest>.Ticket] = []
   }
 
   static let cacheLimit = 16_384
@@ -47,7 +47,7 @@ struct ClaimScheduler: Sendable {
   private var waiting: [Digest: Waiting] = [:]
   private var blocks: [Digest] = []
   /// The cost is in milliseconds: a solver that was stopped has counted nothing.
-  private var offers = FairQueue<Sender?, Digest>()
+  private var offers = FairQueue<Sender, Digest>()
   /// Claims that nothing waits for.
   private var spare: ArraySlice<Item> = []
   /// The requests and blocks that have all their rulings.
@@ -61,12 +61,13 @@ struct ClaimScheduler: Sendable {
   // MARK: Questions
 
   /// The rulings on the claims of an offer or a block. If some are unknown, returns nil, and
-  /// `nextQuestion` returns the question once they are judged.
+  /// `nextQuestion` returns the question once they are judged. An offer needs at least one sender.
   mutating func rulings(
-    on claims: [any Provable], for question: Question, of sender: Sender? = nil
+    on claims: [any Provable], for question: Question, of senders: [Sender] = []
   ) -> Rulings? {
     guard let subject = question.subject, waiting[subject]?.open.isEmpty ?? true else { return nil }
-    var entry = waiting.removeValue(forKey: subject) ?? Waiting(question: question, sender: sender)
+    var entry =
+      waiting.removeValue(forKey: subject) ?? Waiting(question: question, senders: senders)
     entry.unstarted = []
     for claim in claims {
       let digest = claim.digest
@@ -82,18 +83,34 @@ struct ClaimScheduler: Sendable {
     return nil
   }
 
-  /// Lets an offer's next claim wait in its sender's queue.
+  /// Lets an offer's next claim wait in the lanes of its senders.
   private mutating func queue(_ entry: inout Waiting) {
     guard let request = entry.question.offered else { return }
-    if let earlier = entry.ticket { offers.remove(earlier) }
-    entry.ticket = offers.append(request.digest, of: entry.sender)
+    for ticket in entry.tickets { offers.remove(ticket) }
+    entry.tickets = entry.senders.map { offers.append(request.digest, of: $0) }
+  }
+
+  /// Lets a waiting offer wait in a further lane.
+  mutating func add(_ sender: Sender, toOffer request: Digest) {
+    guard waiting[request]?.senders.contains(sender) == false else { return }
+    let ticket = offers.append(request, of: sender)
+    waiting[request]?.senders.append(sender)
+    waiting[request]?.tickets.append(ticket)
+  }
+
+  mutating func remove(_ sender: Sender, fromOffer request: Digest) {
+    for ticket in waiting[request]?.tickets ?? [] where ticket.key == sender {
+      offers.remove(ticket)
+    }
+    waiting[request]?.senders.removeAll { $0 == sender }
+    waiting[request]?.tickets.removeAll { $0.key == sender }
   }
 
   /// Drops the questions about these requests or blocks. Jobs in progress still fill the caches.
   mutating func withdraw(_ subjects: [Digest]) {
     guard !waiting.isEmpty else { return }
     for subject in subjects {
-      if let ticket = waiting.removeValue(forKey: subject)?.ticket { offers.remove(ticket) }
+      for ticket in waiting.removeValue(forKey: subject)?.tickets ?? [] { offers.remove(ticket) }
     }
     blocks.removeAll { waiting[$0] == nil }
   }
@@ -128,7 +145,7 @@ struct ClaimScheduler: Sendable {
       SolverJob(
         claim: item.claim, isUrgent: isUrgent, digest: item.digest,
         subject: subject,
-        sender: subject.flatMap { waiting[$0]?.sender }
+        senders: subject.flatMap { waiting[$0]?.senders } ?? []
       )
     }
     while let block = blocks.first {
@@ -156,7 +173,7 @@ struct ClaimScheduler: Sendable {
       if wasQuick || !job.isUrgent { quick.add(ruling, for: job.digest) }
     }
     record(ruling, of: job)
-    if let sender = job.sender {
+    for sender in job.senders {
       offers.charge(Int(min(time, .minutes(1)).rawValue / 1_000), to: sender)
     }
   }

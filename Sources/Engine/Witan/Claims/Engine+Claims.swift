@@ -153,7 +153,9 @@ extension Engine {
     withdraw(requests.map(\.digest))
     // A request beyond a lowered limit would fit into no block, and hold up all that follow it.
     for request in requests where request.footprint <= replica.parameters.requestByteLimit {
-      offer(request, from: earlier.sender(of: request.digest))
+      let senders = earlier.senders(of: request.digest)
+      offer(request, from: senders.first)
+      for sender in senders.dropFirst() { addCopy(of: request, from: sender) }
     }
   }
 }

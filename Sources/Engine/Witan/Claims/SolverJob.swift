@@ -7,8 +7,8 @@ public struct SolverJob: Sendable {
   let digest: Digest
   /// The request or block that waits for the ruling.
   let subject: Digest?
-  /// The sender that pays for an offered request's claim.
-  let sender: Sender?
+  /// The senders that pay for an offered request's claim.
+  let senders: [Sender]
   var began: Micros = 0
 
   /// The event that reports the ruling. `wasQuick` tells whether the shorter time would have been

@@ -27,8 +27,16 @@ extension Engine {
         ? report(.duplicate) : replyAgain(ReplyBody(to: request, outcome: outcome), at: sequence)
     }
 
-    guard mempool[request.digest] == nil else { return report(.duplicate) }
-    offer(request, from: sender)
+    guard mempool[request.digest] != nil else { return offer(request, from: sender) }
+    report(.duplicate)
+    // A backup forwards what has waited for long. That must not give a backlog a further share.
+    if !isForwarded, let sender { addCopy(of: request, from: sender) }
+  }
+
+  mutating func addCopy(of request: Request, from sender: Sender) {
+    guard let refused = mempool.addCopy(of: request, from: sender, at: now.uptime) else { return }
+    refuseAsBusy(refused)
+    add(.requeue(request.digest, of: sender))
   }
 
   mutating func offer(_ request: Request, from sender: Sender?) {
@@ -37,6 +45,7 @@ extension Engine {
   }
 
   mutating func refuseAsBusy(_ requests: [Request]) {
+    for (digest, sender) in mempool.takeDroppedCopies() { add(.requeue(digest, of: sender)) }
     withdraw(requests.map(\.digest))
     for request in requests {
       refuse(request, .busy, connections.receivers(for: request.digest).isEmpty)
@@ -152,7 +161,7 @@ extension Engine {
     for (request, cost) in zip(execution.requests, result.costs) {
       guard let arrival = mempool.arrival(of: request.digest) else { continue }
       statistics.requests.record(latency: now.uptime - arrival)
-      if let sender = mempool.sender(of: request.digest) { costs[sender, default: 0] += cost }
+      for sender in mempool.senders(of: request.digest) { costs[sender, default: 0] += cost }
     }
     withdraw(removeRequests(of: execution))
     let senders = costs.keys.sorted()

@@ -17,6 +17,8 @@ package struct Engine: Sendable {
     case rewind
     /// Tell the application's queue what a sender's requests have cost.
     indirect case charge(Int, to: Sender)
+    /// A further sender has delivered a request, or one of its senders has lost its copy.
+    indirect case requeue(Digest, of: Sender)
   }
 
   package var tracer = Tracer()

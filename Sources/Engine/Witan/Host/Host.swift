@@ -281,8 +281,8 @@ public struct Host: Sendable {
     hosted.parameters = engine.replica.parameters
     // Directives and the node's own requests have the replica's share.
     return hosted.respond(to: question) { request in
-      let sender = engine.mempool.sender(of: request.digest)
-      return sender ?? .replica(engine.replica.id)
+      let senders = engine.mempool.senders(of: request.digest)
+      return senders.isEmpty ? [.replica(engine.replica.id)] : senders
     } isEndorsed: { request in
       engine.isEndorsed(request.digest)
     }
@@ -348,6 +348,7 @@ public struct Host: Sendable {
       hosted.rewind()
       engine.rewind()
     case .charge(let cost, let sender): hosted.queue.charge(cost, to: sender)
+    case .requeue(let digest, let sender): hosted.requeue(digest, of: sender, in: engine.mempool)
     case .act: break
     }
   }

@@ -28,14 +28,14 @@ package struct HostedApplication: Sendable {
   // MARK: Questions
 
   /// The application's response to a question. Nil if the question needs none, or waits for the
-  /// solver. `sender` returns the sender that pays for a request, and `isEndorsed` whether a
+  /// solver. `senders` returns the senders that pay for a request, and `isEndorsed` whether a
   /// quorum has proved it.
   package mutating func respond(
-    to question: Question, sender: (Request) -> Sender = { _ in .address(0) },
+    to question: Question, senders: (Request) -> [Sender] = { _ in [.address(0)] },
     isEndorsed: (Request) -> Bool = { _ in false }
   ) -> Response? {
     let failures = failures
-    let response = uncheckedResponse(to: question, sender: sender, isEndorsed: isEndorsed)
+    let response = uncheckedResponse(to: question, senders: senders, isEndorsed: isEndorsed)
     if response != nil, claims.count > 0, let subject = question.subject {
       claims.withdraw([subject])
     }
@@ -59,17 +59,15 @@ package struct HostedApplication: Sendable {
   }
 
   private mutating func uncheckedResponse(
-    to question: Question, sender: (Request) -> Sender, isEndorsed: (Request) -> Bool
+    to question: Question, senders: (Request) -> [Sender], isEndorsed: (Request) -> Bool
   ) -> Response? {
     switch question {
     case .offer(let request) where awaitsMigration && !request.isDirective:
       postponed.append(question)
-    case .offer(let request): return offer(request, from: sender(request), isEndorsed: isEndorsed)
+    case .offer(let request): return offer(request, from: senders(request), isEndorsed: isEndorsed)
     case .returned(let requests):
       queue.remove(requests.map(\.digest))
-      for request in requests {
-        queue.append(request, from: sender(request), rulings: claims.known)
-      }
+      for request in requests { enqueue(request, from: senders(request)) }
     case .withdraw(let digests):
       queue.remove(digests)
       claims.withdraw(digests)
@@ -93,22 +91,37 @@ package struct HostedApplication: Sendable {
     return nil
   }
 
+  private mutating func enqueue(_ request: Request, from senders: [Sender]) {
+    for sender in senders { queue.append(request, from: sender, rulings: claims.known) }
+  }
+
+  /// Lets a request wait in a sender's lanes if the mempool has that sender's copy, and otherwise
+  /// takes it out of them.
+  mutating func requeue(_ digest: Digest, of sender: Sender, in mempool: borrowing Mempool) {
+    guard let request = mempool[digest], mempool.senders(of: digest).contains(sender) else {
+      queue.remove(digest, of: sender)
+      return claims.remove(sender, fromOffer: digest)
+    }
+    if mempool.isReady(digest) { enqueue(request, from: [sender]) }
+    claims.add(sender, toOffer: digest)
+  }
+
   /// Nil unless the question is a query.
   func job(for question: Question) -> QueryJob? {
     QueryJob(question, to: latest, after: executed, budget: Int(parameters.requestBudget))
   }
 
   private mutating func offer(
-    _ request: Request, from sender: Sender, isEndorsed: (Request) -> Bool
+    _ request: Request, from senders: [Sender], isEndorsed: (Request) -> Bool
   ) -> Response? {
     guard request.isDirective || latest.admits(request) else { return .declined(request.digest) }
     guard !request.isDirective,
       let requirement = latest.requirement(for: [request], under: parameters)
     else {
-      queue.append(request, from: sender, rulings: claims.known)
+      enqueue(request, from: senders)
       return .admitted(request.digest)
     }
-    guard let rulings = claims.rulings(on: requirement.judged, for: .offer(request), of: sender)
+    guard let rulings = claims.rulings(on: requirement.judged, for: .offer(request), of: senders)
     else {
       return nil
     }

@@ -1,12 +1,25 @@
 /// The requests that wait to be executed: bounded, and fair between senders. The application
 /// decides their order.
+///
+/// Anyone who has seen a request can deliver it, so a member can't tell which sender is its client.
+/// A request therefore waits for each sender that has delivered it, and is refused only with its last
+/// copy. Otherwise a faulty member could deliver it first, behind a backlog of its own.
 struct Mempool: Sendable {
-  private struct Entry: Sendable {
-    let request: Request
-    let ticket: FairQueue<Sender?, Digest>.Ticket
+  /// A request as one sender has delivered it.
+  private struct Copy: Sendable {
+    let digest: Digest
+    /// Nil for directives and the node's own requests, which have a lane of their own.
+    let sender: Sender?
     let arrival: Micros
     /// The number of late blocks before its arrival.
     let lateBlocks: Int
+  }
+
+  private struct Entry: Sendable {
+    let request: Request
+    /// In order of arrival, and never empty.
+    var copies: [(copy: Copy, ticket: FairQueue<Sender?, Copy>.Ticket)] = []
+    let arrival: Micros
     /// The time at which the request arrived, or was admitted by the application.
     var since: Micros
     /// The time that the application needed to admit it, or nil while it is pending.
@@ -18,12 +31,12 @@ struct Mempool: Sendable {
     var forwardedAt: Micros?
     var proofs = ProofTally()
 
-    /// Nil for directives and the node's own requests, which have a lane of their own.
-    var sender: Sender? { ticket.key }
     var isReady: Bool { validationTime != nil && !isProposed }
 
     /// The time for which it has waited for the application, or since then.
     func wait(at now: Micros) -> Micros { now - (arrival + (validationTime ?? 0)) }
+
+    func wait(of copy: Copy, at now: Micros) -> Micros { min(wait(at: now), now - copy.arrival) }
   }
 
   /// Requests in order of arrival. Removed ones are nil until the list is compacted.
@@ -33,7 +46,9 @@ struct Mempool: Sendable {
   /// In bytes, as counted by `Request.footprint`.
   let byteLimit: Int
   /// The room that each sender takes.
-  private var held = FairQueue<Sender?, Digest>()
+  private var held = FairQueue<Sender?, Copy>()
+  /// The copies that were dropped while their requests stayed, until `takeDroppedCopies()`.
+  private var droppedCopies: [(digest: Digest, sender: Sender)] = []
   /// The senders whose new requests are refused, because their oldest one is late.
   private var overloading: [Sender] = []
   /// The number of requests that the application hasn't admitted or declined yet.
@@ -60,7 +75,15 @@ struct Mempool: Sendable {
 
   subscript(digest: Digest) -> Request? { indexes[digest].flatMap { entries[$0]?.request } }
 
-  func sender(of digest: Digest) -> Sender? { indexes[digest].flatMap { entries[$0]?.sender } }
+  /// Empty for a directive, and for a request of the node itself.
+  func senders(of digest: Digest) -> [Sender] {
+    indexes[digest].flatMap { entries[$0]?.copies.compactMap(\.copy.sender) } ?? []
+  }
+
+  /// Whether a request could be proposed now.
+  func isReady(_ digest: Digest) -> Bool {
+    indexes[digest].flatMap { entries[$0]?.isReady } ?? false
+  }
 
   func arrival(of digest: Digest) -> Micros? { indexes[digest].flatMap { entries[$0]?.arrival } }
 
@@ -73,21 +96,61 @@ struct Mempool: Sendable {
   mutating func add(_ request: Request, from sender: Sender? = nil, at now: Micros) -> [Request] {
     guard indexes[request.digest] == nil else { return [] }
     let sender = request.isDirective ? nil : sender
-    if let sender, overloading.contains(sender) { return [request] }
-    let size = max(request.footprint, byteLimit / AdmissionLimits.requests)
-    let ticket = held.append(request.digest, of: sender, size: size)
+    guard !isOverloading(sender) else { return [request] }
     validating += 1
     indexes[request.digest] = entries.count
-    entries.append(
-      Entry(request: request, ticket: ticket, arrival: now, lateBlocks: lateBlocks, since: now))
-    var evicted: [Digest] = []
-    while let digest = held.evict(beyond: byteLimit) { evicted.append(digest) }
-    return take(evicted)
+    entries.append(Entry(request: request, arrival: now, since: now))
+    return hold(request, for: sender, at: now)
   }
 
-  private mutating func take(_ digests: [Digest]) -> [Request] {
-    defer { for digest in digests { remove(digest) } }
-    return digests.compactMap { self[$0] }
+  /// Lets a request that is already here wait for a further sender, too. Returns nil if it doesn't,
+  /// and otherwise the requests that are refused to make room.
+  mutating func addCopy(of request: Request, from sender: Sender, at now: Micros) -> [Request]? {
+    guard !request.isDirective, !isOverloading(sender), let index = indexes[request.digest],
+      entries[index]?.copies.contains(where: { $0.copy.sender == sender }) == false
+    else { return nil }
+    return hold(request, for: sender, at: now)
+  }
+
+  private mutating func hold(_ request: Request, for sender: Sender?, at now: Micros) -> [Request] {
+    guard let index = indexes[request.digest] else { return [] }
+    let copy = Copy(digest: request.digest, sender: sender, arrival: now, lateBlocks: lateBlocks)
+    let size = max(request.footprint, byteLimit / AdmissionLimits.requests)
+    let ticket = held.append(copy, of: sender, size: size)
+    entries[index]?.copies.append((copy, ticket))
+    var evicted: [Copy] = []
+    while let copy = held.evict(beyond: byteLimit) { evicted.append(copy) }
+    return drop(evicted)
+  }
+
+  /// Removes these copies. Returns the requests that have lost their last one.
+  private mutating func drop(_ copies: [Copy]) -> [Request] {
+    var refused: [Request] = []
+    for copy in copies {
+      guard let index = indexes[copy.digest], let entry = entries[index],
+        let place = entry.copies.firstIndex(where: { $0.copy.sender == copy.sender })
+      else { continue }
+      if entry.copies.count == 1 {
+        refused.append(entry.request)
+        remove(copy.digest)
+      } else {
+        entries[index]?.copies.remove(at: place)
+        release(entry.copies[place].ticket)
+        if let sender = copy.sender { droppedCopies.append((copy.digest, sender)) }
+      }
+    }
+    return refused
+  }
+
+  private mutating func release(_ ticket: FairQueue<Sender?, Copy>.Ticket) {
+    held.remove(ticket)
+    if !overloading.isEmpty, held.oldest(of: ticket.key) == nil {
+      overloading.removeAll { $0 == ticket.key }
+    }
+  }
+
+  mutating func takeDroppedCopies() -> [(digest: Digest, sender: Sender)] {
+    exchange(&droppedCopies, with: [])
   }
 
   /// Records that the application has admitted a request. Returns false if it isn't waiting for
@@ -112,10 +175,7 @@ struct Mempool: Sendable {
     guard let index = indexes.removeValue(forKey: digest), let entry = entries[index] else {
       return false
     }
-    held.remove(entry.ticket)
-    if !overloading.isEmpty, held.oldest(of: entry.sender) == nil {
-      overloading.removeAll { $0 == entry.sender }
-    }
+    for (_, ticket) in entry.copies { release(ticket) }
     if entry.validationTime == nil { validating -= 1 }
     if entry.isReady { ready -= 1 }
     entries[index] = nil
@@ -142,45 +202,49 @@ struct Mempool: Sendable {
   /// for another reason, such as a view change, stays.
   mutating func shed(afterServing senders: [Sender], at now: Micros) -> [Request] {
     if backlog(at: now) >= AdmissionLimits.longWait { lateBlocks += 1 }
-    var late: [Digest] = []
+    var late: [Copy] = []
     for case let entry? in entries[head...] {
       guard now - entry.arrival >= AdmissionLimits.longestWait else { break }
-      guard let sender = entry.sender, entry.isReady,
-        entry.wait(at: now) >= AdmissionLimits.longestWait,
-        senders.contains(sender) || lateBlocks - entry.lateBlocks >= AdmissionLimits.lateBlocks
-      else { continue }
-      late.append(entry.request.digest)
+      for (copy, _) in entry.copies where entry.isReady {
+        guard let sender = copy.sender,
+          entry.wait(of: copy, at: now) >= AdmissionLimits.longestWait,
+          senders.contains(sender) || lateBlocks - copy.lateBlocks >= AdmissionLimits.lateBlocks
+        else { continue }
+        late.append(copy)
+      }
     }
-    let refused = take(late)
+    let refused = drop(late)
     overloading = Set(overloading + senders).sorted().filter {
       !waiting(of: $0, for: AdmissionLimits.longWait, at: now, where: \.isReady).isEmpty
     }
     return refused
   }
 
+  private func isOverloading(_ sender: Sender?) -> Bool { overloading.contains { $0 == sender } }
+
   /// It fades, because a light sender's short wait doesn't show that it has ended.
   private func backlog(at now: Micros) -> Micros {
     min(backlog.span, AdmissionLimits.longestWait) - (now - backlog.seenAt) / 2
   }
 
-  /// The solver has judged a request. Returns those of its sender that have waited too long for it.
+  /// The solver has judged a request. Returns those of its senders that have waited too long for it.
   mutating func shed(afterJudging digest: Digest, at now: Micros) -> [Request] {
-    guard let sender = sender(of: digest) else { return [] }
-    return take(
-      waiting(of: sender, for: AdmissionLimits.longestWait, at: now) {
-        $0.validationTime == nil && !$0.isProposed && $0.proofs.statements.isEmpty
+    drop(
+      senders(of: digest).flatMap { sender in
+        waiting(of: sender, for: AdmissionLimits.longestWait, at: now) {
+          $0.validationTime == nil && !$0.isProposed && $0.proofs.statements.isEmpty
+        }
       })
   }
 
   private func waiting(
     of sender: Sender, for span: Micros, at now: Micros, where matches: (Entry) -> Bool
-  ) -> [Digest] {
-    var found: [Digest] = []
-    for digest in held.items(of: sender) {
-      guard let entry = indexes[digest].flatMap({ entries[$0] }), now - entry.arrival >= span else {
-        break
-      }
-      if entry.wait(at: now) >= span, matches(entry) { found.append(digest) }
+  ) -> [Copy] {
+    var found: [Copy] = []
+    for copy in held.items(of: sender) {
+      guard let entry = indexes[copy.digest].flatMap({ entries[$0] }), now - copy.arrival >= span
+      else { break }
+      if entry.wait(of: copy, at: now) >= span, matches(entry) { found.append(copy) }
     }
     return found
   }
@@ -275,7 +339,9 @@ struct Mempool: Sendable {
   mutating func recordPassedOver(_ digests: [Digest], at now: Micros) -> [Request] {
     var senders: Set<Sender?> = []
     for index in digests.compactMap({ indexes[$0] }).sorted() {
-      if senders.insert(entries[index]?.sender).inserted { entries[index]?.passedOver += 1 }
+      let known = senders.count
+      senders.formUnion(entries[index]?.copies.map(\.copy.sender) ?? [])
+      if senders.count > known { entries[index]?.passedOver += 1 }
       // The leader hasn't withheld it.
       entries[index]?.since = now
       entries[index]?.forwardedAt = nil
@@ -333,7 +399,7 @@ struct Mempool: Sendable {
     let most = isLeaderBusy || isOverloaded ? 1 : AdmissionLimits.forwarded.count / members
     for index in entries.indices.dropFirst(head) {
       guard let entry = entries[index], entry.isReady, now - entry.since >= span + patience,
-        !isOverloaded || !overloading.contains(where: { $0 == entry.sender })
+        !isOverloaded || !entry.copies.allSatisfy({ isOverloading($0.copy.sender) })
       else { continue }
       guard !isVoid(entry.request) else {
         void.append(entry.request.digest)

@@ -6,9 +6,15 @@ public protocol RequestQueue: Sendable {
   /// Adds a new request, or one that was proposed and not decided. `sender` is the address or
   /// member from which it came. `rulings` are the solver's latest ones, for an order that depends
   /// on claims.
+  ///
+  /// A request that several senders have delivered is added once for each. Return it only once, and
+  /// as early as any of them may have it: all but one may be faulty.
   mutating func append(_ request: Request, from sender: Sender, rulings: Rulings)
 
   mutating func remove(_ digests: [Digest])
+
+  /// Forgets one of a request's senders. The request still waits for the others.
+  mutating func remove(_ digest: Digest, of sender: Sender)
 
   /// Removes and returns up to `count` requests whose ``Request/footprint``s fit in `bytes`.
   mutating func next(count: Int, bytes: Int) -> [Digest]
@@ -23,23 +29,31 @@ public struct FairRequestQueue: RequestQueue {
   private typealias Queue = FairQueue<Sender, (digest: Digest, size: Int)>
 
   private var queue = Queue()
-  private var tickets: [Digest: Queue.Ticket] = [:]
+  private var tickets: [Digest: [Queue.Ticket]] = [:]
 
   public init() {}
 
-  /// Does nothing if the request is already waiting.
+  /// Does nothing if the request is already waiting for this sender.
   public mutating func append(
     _ request: Request, from sender: Sender, rulings: Rulings = Rulings()
   ) {
-    guard tickets[request.digest] == nil else { return }
-    tickets[request.digest] = queue.append(
+    guard tickets[request.digest]?.contains(where: { $0.key == sender }) != true else { return }
+    let ticket = queue.append(
       (request.digest, request.footprint), of: sender, cost: request.footprint)
+    tickets[request.digest, default: []].append(ticket)
   }
 
   public mutating func remove(_ digests: [Digest]) {
-    for digest in digests {
-      if let ticket = tickets.removeValue(forKey: digest) { queue.remove(ticket) }
-    }
+    for digest in digests { removeAllTickets(of: digest) }
+  }
+
+  public mutating func remove(_ digest: Digest, of sender: Sender) {
+    for ticket in tickets[digest] ?? [] where ticket.key == sender { queue.remove(ticket) }
+    tickets[digest]?.removeAll { $0.key == sender }
+  }
+
+  private mutating func removeAllTickets(of digest: Digest) {
+    for ticket in tickets.removeValue(forKey: digest) ?? [] { queue.remove(ticket) }
   }
 
   public mutating func next(count: Int, bytes: Int) -> [Digest] {
@@ -52,7 +66,7 @@ public struct FairRequestQueue: RequestQueue {
   public mutating func next(count: Int, room: inout Int) -> [Digest] {
     var chosen: [Digest] = []
     while chosen.count < count, queue.first?.size ?? 0 <= room, let (digest, size) = queue.next() {
-      tickets[digest] = nil
+      removeAllTickets(of: digest)
       chosen.append(digest)
       room -= size
     }

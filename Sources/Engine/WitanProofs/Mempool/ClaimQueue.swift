@@ -75,6 +75,10 @@ public struct ClaimQueue: Sendable {
     others.remove(digests)
   }
 
+  public mutating func remove(_ digest: Digest, of sender: Sender) {
+    others.remove(digest, of: sender)
+  }
+
   public mutating func charge(_ cost: Int, to sender: Sender) { others.charge(cost, to: sender) }
 
   /// Takes the next requests. Claims and other requests alternate in taking the first half; the

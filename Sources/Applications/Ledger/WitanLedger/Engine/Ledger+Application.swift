@@ -83,6 +83,8 @@ struct LedgerQueue: RequestQueue {
 
   mutating func remove(_ digests: [Digest]) { queue.remove(digests) }
 
+  mutating func remove(_ digest: Digest, of sender: Sender) { queue.remove(digest, of: sender) }
+
   mutating func charge(_ cost: Int, to sender: Sender) { queue.charge(cost, to: sender) }
 
   mutating func next(count: Int, bytes: Int) -> [Digest] { queue.next(count: count, bytes: bytes) }

@@ -24,7 +24,8 @@ struct ClaimSchedulerTests {
   /// Each letter is a claim.
   @discardableResult
   private mutating func ask(_ question: Question, _ letters: String) -> Rulings? {
-    scheduler.rulings(on: letters.map { Named(title: String($0)) }, for: question)
+    scheduler.rulings(
+      on: letters.map { Named(title: String($0)) }, for: question, of: [.address(0)])
   }
 
   /// Returns the claims in the order in which they were judged.
@@ -51,12 +52,20 @@ struct ClaimSchedulerTests {
     #expect(scheduler.nextQuestion()?.subject == block.subject)
   }
 
+  @Test mutating func `an offer doesn't wait behind the backlog of a sender that has copied it`() {
+    for number in UInt64(1)...9 { ask(offer(number, by: 1), "\(number)") }
+    ask(offer(1), "a")
+    scheduler.add(.address(1), toOffer: offer(1).subject ?? .zero)
+    scheduler.remove(.address(0), fromOffer: offer(1).subject ?? .zero)
+    #expect(judgeAll() == "1a23456789")
+  }
+
   @Test mutating func `addresses share the solver's time, whatever keys they use`() throws {
     for key in UInt64(0)..<20 {
       _ = scheduler.rulings(
-        on: [Named(title: "slow \(key)")], for: offer(1, by: key), of: .address(1))
+        on: [Named(title: "slow \(key)")], for: offer(1, by: key), of: [.address(1)])
       _ = scheduler.rulings(
-        on: [Named(title: "\(key)")], for: offer(key + 1, by: 99), of: .address(2))
+        on: [Named(title: "\(key)")], for: offer(key + 1, by: 99), of: [.address(2)])
     }
     var slow = 0
     for _ in 0..<21 {

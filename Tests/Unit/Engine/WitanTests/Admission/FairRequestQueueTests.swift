@@ -62,4 +62,17 @@ struct FairRequestQueueTests {
     #expect(queue.next(count: 9, bytes: 419).isEmpty)
     #expect(queue.next(count: 1, bytes: 420) == [large.digest])
   }
+
+  @Test func `a request of several senders is returned once, from the lane that is first`() {
+    var queue = FairRequestQueue()
+    let (copied, dropped) = (request(7, 1), request(8, 1))
+    for number in UInt64(1)...20 { queue.append(request(1, number), from: .address(1)) }
+    for sender in UInt64(1)...2 {
+      queue.append(copied, from: .address(sender))
+      queue.append(dropped, from: .address(sender))
+    }
+    queue.remove(dropped.digest, of: .address(2))
+    let order = queue.next(count: 99, bytes: .max)
+    #expect(order.count == 22 && order[1] == copied.digest && order.last == dropped.digest)
+  }
 }

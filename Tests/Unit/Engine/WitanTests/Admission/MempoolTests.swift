@@ -24,6 +24,20 @@ struct MempoolTests {
     return mempool.add(request, from: .address(machine), at: now).map(\.number)
   }
 
+  @Test func `a request is refused only with the copy of its last sender`() {
+    var mempool = Mempool()
+    let copied = request(1, of: 1)
+    add(1, from: 666, to: &mempool)
+    #expect(mempool.addCopy(of: copied, from: .address(1), at: .seconds(1)) == [])
+    #expect(mempool.addCopy(of: copied, from: .address(1), at: .seconds(1)) == nil)
+    // The client's own copy hasn't waited as long as the first one.
+    #expect(mempool.shed(afterServing: [.address(1), .address(666)], at: .seconds(2)).isEmpty)
+    #expect(mempool.takeDroppedCopies().map(\.sender) == [.address(666)])
+    #expect(mempool.senders(of: copied.digest) == [.address(1)])
+    #expect(mempool.shed(afterServing: [.address(1)], at: .seconds(3)) == [copied])
+    #expect(!mempool.isCharged)
+  }
+
   @Test(arguments: [8, 200_000])
   func `a sender may fill the mempool, and then gives way to others and to directives`(bytes: Int) {
     var mempool = Mempool()
