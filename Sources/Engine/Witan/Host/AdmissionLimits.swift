@@ -9,9 +9,10 @@ package struct AdmissionLimits: Hashable, Sendable {
   /// Its calls that have waited this long are refused, too. A sudden overload can bring many
   /// seconds of work before the first call is late, and their callers wouldn't wait for it.
   package static let longestWait = longWait * 2
-  /// A sender that hasn't been served loses its calls only after this many blocks of late calls. So a
-  /// few flooders can't displace it, however long their blocks take.
-  static let lateBlocks = 8
+  /// A sender that hasn't been served loses its calls only while more addresses than this wait, and
+  /// after as many blocks of late calls. So a few flooders can't displace it, however long their
+  /// blocks take.
+  static let crowd = 8
   /// The execution for which a leader proposes work in advance, beyond the time of an agreement.
   /// It covers the variation between blocks, and every new call waits for it.
   static let lead = Micros.milliseconds(50)

@@ -65,6 +65,8 @@ package struct FairQueue<Key: Hashable & Sendable, Item: Sendable>: Sendable {
 
   package func oldest(of key: Key) -> Item? { lanes[key]?.entries.first?.item }
 
+  package func count(ofLanes matches: (Key) -> Bool) -> Int { order.count { matches($0.key) } }
+
   /// Oldest first.
   package func items(of key: Key) -> some Sequence<Item> {
     (lanes[key]?.entries ?? []).lazy.compactMap(\.item)

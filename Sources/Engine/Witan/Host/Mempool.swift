@@ -202,13 +202,17 @@ struct Mempool: Sendable {
   /// for another reason, such as a view change, stays.
   mutating func shed(afterServing senders: [Sender], at now: Micros) -> [Request] {
     if backlog(at: now) >= AdmissionLimits.longWait { lateBlocks += 1 }
+    let isCrowded =
+      held.count(ofLanes: { if case .address? = $0 { true } else { false } })
+      > AdmissionLimits.crowd
     var late: [Copy] = []
     for case let entry? in entries[head...] {
       guard now - entry.arrival >= AdmissionLimits.longestWait else { break }
       for (copy, _) in entry.copies where entry.isReady {
         guard let sender = copy.sender,
           entry.wait(of: copy, at: now) >= AdmissionLimits.longestWait,
-          senders.contains(sender) || lateBlocks - copy.lateBlocks >= AdmissionLimits.lateBlocks
+          senders.contains(sender)
+            || isCrowded && lateBlocks - copy.lateBlocks >= AdmissionLimits.crowd
         else { continue }
         late.append(copy)
       }

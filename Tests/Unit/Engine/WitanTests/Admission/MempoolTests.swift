@@ -38,6 +38,16 @@ struct MempoolTests {
     #expect(!mempool.isCharged)
   }
 
+  @Test(arguments: [8, 9] as [UInt64])
+  func `an unserved sender is refused only beside more than eight addresses`(addresses: UInt64) {
+    var mempool = Mempool()
+    for address in 1...addresses { add(address, from: address, to: &mempool) }
+    add(99, from: addresses, to: &mempool)
+    _ = mempool.recordProposed([request(99, of: 99).digest], at: .seconds(2))
+    let refused = (0..<20).flatMap { _ in mempool.shed(afterServing: [], at: .seconds(2)) }
+    #expect(refused.count == (addresses > 8 ? 9 : 0))
+  }
+
   @Test(arguments: [8, 200_000])
   func `a sender may fill the mempool, and then gives way to others and to directives`(bytes: Int) {
     var mempool = Mempool()
