@@ -86,8 +86,8 @@ package struct FairQueue<Key: Hashable & Sendable, Item: Sendable>: Sendable {
     } else {
       // Costs are estimates, so a new lane waits for at most one item of each other lane.
       let due = (service: min(service + cost, order.last?.due.service ?? .max), number: lastNumber)
-      lanes[key] = Lane(
-        entries: [entry], count: 1, size: size, due: due, debt: service + cost - due.service)
+      let debt = min(cost, service + cost - due.service)
+      lanes[key] = Lane(entries: [entry], count: 1, size: size, due: due, debt: debt)
       order.insert((due, key), at: place(of: due))
     }
     return Ticket(key: key, number: lastNumber)
@@ -108,7 +108,10 @@ package struct FairQueue<Key: Hashable & Sendable, Item: Sendable>: Sendable {
 
   /// Delays the waiting items of a sender by a cost that wasn't known in advance.
   package mutating func charge(_ cost: Int, to key: Key) {
-    guard order.count > 1, let due = lanes[key]?.due else { return }
+    // If the sender has no item, the cost delays all lanes that begin later. Otherwise it could escape
+    // each charge by sending one item at a time, and overtake a charged lane again and again.
+    guard let due = lanes[key]?.due else { return service += cost }
+    guard order.count > 1 else { return }
     move(key, from: due, to: (due.service + cost, due.number))
   }
 

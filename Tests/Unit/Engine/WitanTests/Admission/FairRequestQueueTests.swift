@@ -75,4 +75,16 @@ struct FairRequestQueueTests {
     let order = queue.next(count: 99, bytes: .max)
     #expect(order.count == 22 && order[1] == copied.digest && order.last == dropped.digest)
   }
+
+  @Test func `a sender can't escape its charges by sending one request at a time`() {
+    var queue = FairRequestQueue()
+    let honest = request(7, 1)
+    queue.append(honest, from: .address(1))
+    queue.append(request(1, 1), from: .address(666))
+    queue.charge(100, to: .address(1))
+    #expect(queue.next(count: 1, bytes: .max) != [honest.digest])
+    queue.charge(10_000, to: .address(666))
+    queue.append(request(1, 2), from: .address(666))
+    #expect(queue.next(count: 1, bytes: .max) == [honest.digest])
+  }
 }
