@@ -115,9 +115,14 @@ extension Engine {
     }
     replaceState(by: table, saved: summary)
     // Requests that ran in the installed state needn't wait any more.
-    withdraw(mempool.removeVoid { table.judge($0, at: summary.sequence.next) != .run })
+    let void = mempool.removeVoid { table.judge($0, at: summary.sequence.next) != .run }
+    withdraw(void.map(\.digest))
     feed(.installed(summary.sequence, succeeded: true))
     tracer.record(.installed(lastBlock: summary.lastBlock, summary.sequence))
+    // If a faulty member withholds its replies, the clients need those of this one.
+    for request in void where !connections.receivers(for: request.digest).isEmpty {
+      receive(request, isForwarded: false)
+    }
   }
 
   // MARK: Damage

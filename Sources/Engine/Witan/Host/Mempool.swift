@@ -434,9 +434,9 @@ struct Mempool: Sendable {
 
   var oldest: Request? { head < entries.count ? entries[head]?.request : nil }
 
-  mutating func removeVoid(_ isVoid: (Request) -> Bool) -> [Digest] {
-    let void = entries[head...].compactMap { $0?.request }.filter(isVoid).map(\.digest)
-    for digest in void { remove(digest) }
+  mutating func removeVoid(_ isVoid: (Request) -> Bool) -> [Request] {
+    let void = entries[head...].compactMap { $0?.request }.filter(isVoid)
+    for request in void { remove(request.digest) }
     return void
   }
 }
