@@ -15,9 +15,11 @@ final class PageCache: Sendable {
   /// A page with references to those of its children that were read. A read follows them without a
   /// lock, and looks up only the root.
   final class Entry: @unchecked Sendable {
-    // Unchecked: each child is set once, atomically.
+    // Unchecked: `half` never changes once the entry is shared, and each child is set once, atomically.
 
     let page: Page
+    /// The number of its half. It is set before another thread can see the entry.
+    fileprivate var half = 0
     /// Each is retained. `AtomicLazyReference` would take longer than the look-up that it saves.
     private let children: UnsafeMutableBufferPointer<Atomic<Unmanaged<Entry>?>>
 
@@ -40,7 +42,10 @@ final class PageCache: Sendable {
         ? children[index].load(ordering: .acquiring)?.takeUnretainedValue() : nil
     }
 
+    /// Links only within a half. A cursor holds its top page even after that was evicted, and would
+    /// otherwise keep every page that it has read.
     func link(_ child: Entry, at index: Int) {
+      guard child.half == half else { return }
       let retained = Unmanaged.passRetained(child)
       let (isFirst, _) = children[index].compareExchange(
         expected: nil, desired: retained, ordering: .acquiringAndReleasing)
@@ -49,12 +54,13 @@ final class PageCache: Sendable {
   }
 
   /// When the newer half is full, it replaces the older one. A page that is read from the older
-  /// half gets a new entry in the newer, without children. So no entry refers to an older one, and
+  /// half gets a new entry in the newer, without children. So no entry refers to another half, and
   /// none keeps an evicted page in memory. The keys are the first eight bytes of the digests.
   private struct Halves {
     var newer: [UInt64: Entry] = [:]
     var older: [UInt64: Entry] = [:]
     var bytes = 0
+    var numberOfNewer = 0
   }
 
   private let limit: Int
@@ -73,7 +79,12 @@ final class PageCache: Sendable {
     let entry = Entry(page)
     // Freeing thousands of pages takes too long for the lock.
     let evicted = halves.withLock { halves in
-      let former = halves.bytes > limit ? exchange(&halves, with: Halves(older: halves.newer)) : nil
+      var former: Halves?
+      if halves.bytes > limit {
+        let next = Halves(older: halves.newer, numberOfNewer: halves.numberOfNewer + 1)
+        former = exchange(&halves, with: next)
+      }
+      entry.half = halves.numberOfNewer
       halves.newer[key] = entry
       halves.bytes += entry.footprint
       return former

@@ -39,6 +39,10 @@ struct PageCacheTests {
       #expect(try map.value(of: StateMap.key(step * 7_919 % 8_000)) != nil)
     }
     #expect(disk.bytesInMemory < limit * 11 / 10)
+    var cursor = map.entries(withPrefix: [])
+    for _ in 0..<7_999 { #expect(try cursor.next() != nil) }
+    // A cursor also holds the pages on its path, with their children of the same half.
+    withExtendedLifetime(cursor) { #expect(disk.bytesInMemory < limit * 2) }
     let loads = disk.loads
     for _ in 0..<100 { _ = try map.value(of: StateMap.key(1)) }
     #expect(loads > 1_000 && disk.loads < loads + 4)
