@@ -2,8 +2,6 @@
 /// answer with what it lacks. Lost messages are always replaced, and messages are repeated only on
 /// request.
 extension Replica {
-  /// The maximum number of decisions in answer to one status.
-  private static let decisionsPerAnswer: UInt64 = 8
   /// The maximum number of slots whose votes are sent in answer to one status.
   static let slotsPerAnswer: UInt64 = 16
   /// A replica that isn't waiting sends its status at this interval: it may have missed everything.
@@ -230,20 +228,19 @@ extension Replica {
       after: executed, upTo: .init(.max), to: peer, knowing: position.epoch, payer: seat,
       into: &effects)
     let count = sent.distance(after: executed)
-    guard count < Self.decisionsPerAnswer, window.isDecided(sent.next) else { return sent }
+    guard window.isDecided(sent.next) else { return sent }
     // A peer that lacks the next block waits until its allowance is large enough. Votes for that
     // block would use it up forever.
     return status.body.held & 1 << count != 0 ? sent : execution.executed
   }
 
-  /// Sends a few decisions, and returns the sequence of the last one.
+  /// Sends as many decisions as the peer's allowance pays for, and returns the sequence of the last one.
   private mutating func sendDecisions(
     after executed: SequenceNumber, upTo end: SequenceNumber, to peer: ReplicaID,
     knowing epoch: Epoch, payer: Seat, into effects: inout Effects
   ) -> SequenceNumber {
     var sent = executed
-    while sent < end, sent.distance(after: executed) < Self.decisionsPerAnswer,
-      let decision = window.decision(at: sent.next),
+    while sent < end, let decision = window.decision(at: sent.next),
       allowances.spend(PeerAllowances.cost(of: decision.block), by: payer, at: now)
     {
       let sealed = seal(.decision, decision, sequence: decision.sequence, for: epoch)
