@@ -144,10 +144,12 @@ public struct ClientEngine: Sendable {
     case .call(let call, let tag, let timeout): begin(call, tag: tag, timeout: timeout)
     case .cancel(let tag): cancel(tag)
     case .reply(let reply, let key):
-      deliveries.record(reply, at: now.uptime)
+      if reply.body.outcome == .refused(.busy), members.seat(of: reply.signer) != nil {
+        deliveries.recordBusy(reply.body.request, at: reply.signer, now.uptime)
+      }
       feed(.reply(reply, provedKey: key))
     case .answer(let answer): feed(.answer(answer))
-    case .disconnected(let replica): deliveries.recordLoss(at: replica)
+    case .disconnected: session.repeatSoon(at: now.uptime)
     case .timer: fireTimers()
     }
   }
@@ -320,7 +322,8 @@ public struct ClientEngine: Sendable {
     for effect in effects {
       switch effect {
       case .broadcast(let request):
-        let excepted = deliveries.send(request, to: members, at: now.uptime)
+        let excepted = deliveries.send(
+          request, areRepliesDue: session.areRepliesDue, at: now.uptime)
         actions.append(.broadcast(.request(request), except: excepted))
       case .askAll(let query): actions.append(.broadcast(.query(query), except: []))
       case .ask(let query, let replica): actions.append(.send(.query(query), to: replica))

@@ -4,11 +4,9 @@ struct ClientPacing: Sendable {
   private let options: ClientSettings
   private var smoothed: Micros?
   private var deviation: Micros = 0
-  /// The number of successive requests that took longer than their time-out. Each doubles that of
-  /// the next request (Karn's algorithm). Otherwise, once the network has become slower than the
-  /// time-out, every request would be repeated and none measured. Probes and reads need no
-  /// agreement, and don't count.
-  private var backoff: UInt64 = 0
+  /// The times that the latest probe and request took, with their repetitions. A probe needs no
+  /// agreement, so a quick one says nothing about requests.
+  private var latest: (probe: Micros, request: Micros) = (0, 0)
 
   // The present request or probe.
   private(set) var sentAt: Micros = 0
@@ -17,8 +15,6 @@ struct ClientPacing: Sendable {
   private var unansweredRepetitions: UInt64 = 0
   /// The voting power that had answered at the last repetition.
   private var heardBefore: VotingPower = 0
-  /// Whether the first time-out passed before a correct member was known to have answered.
-  private var wasTooEarly = false
 
   init(_ options: ClientSettings) { self.options = options }
 
@@ -29,14 +25,27 @@ struct ClientPacing: Sendable {
   }
 
   /// Returns the time to wait for answers. `heard` is the voting power that has answered so far.
-  mutating func recordSent(isProbe: Bool, heard: VotingPower, at now: Micros) -> Micros {
+  ///
+  /// Unless replies are due, the message most likely waits in the members' queues. A copy would make
+  /// those longer, until every message is repeated. So the client then waits twice as long as the
+  /// latest message took, or as long again as this one has taken so far.
+  mutating func recordSent(isProbe: Bool, heard: VotingPower, areRepliesDue: Bool, at now: Micros)
+    -> Micros
+  {
     if !isRepeated { sentAt = now }
     heardBefore = heard
-    return wait(after: unansweredRepetitions + (isProbe ? 0 : backoff))
+    guard !areRepliesDue else { return waitAfterLoss }
+    let usual = isProbe ? latest.probe : max(latest.probe, latest.request)
+    // Members may keep a request for their longest wait before they refuse it.
+    let least = isProbe ? AdmissionLimits.longestWait : AdmissionLimits.leastTimeLeft
+    let patience = max(least, usual * 2, now - sentAt)
+    return max(waitAfterLoss, min(patience, Micros(options.maximumTimeout)))
   }
 
-  mutating func recordTimeout(heard: VotingPower, of quorum: Quorum) {
-    if !isRepeated { wasTooEarly = !quorum.includesCorrect(heard) }
+  /// The time to wait once there is a sign that a message or its answer was lost.
+  var waitAfterLoss: Micros { wait(after: unansweredRepetitions) }
+
+  mutating func recordTimeout(heard: VotingPower) {
     isRepeated = true
     // While new members answer, the network works and the other messages were lost: waiting
     // longer wouldn't help. Each member answers for the first time only once, so that Byzantine
@@ -44,15 +53,12 @@ struct ClientPacing: Sendable {
     unansweredRepetitions = heard > heardBefore ? 0 : unansweredRepetitions + 1
   }
 
-  /// A repeated message isn't measured, because it is unknown which copy was answered.
+  /// A repeated message doesn't enter the response time, because it is unknown which copy was
+  /// answered.
   mutating func recordAnswered(isProbe: Bool, at now: Micros) {
-    if !isRepeated { record(now - sentAt) }
-    guard !isProbe else { return }
-    if !isRepeated {
-      backoff = 0
-    } else if wasTooEarly {
-      backoff += 1
-    }
+    let time = now - sentAt
+    if isProbe { latest.probe = time } else { latest.request = time }
+    if !isRepeated { record(time) }
   }
 
   private mutating func record(_ sample: Micros) {

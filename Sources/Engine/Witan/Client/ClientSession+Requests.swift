@@ -74,7 +74,19 @@ extension ClientSession {
   mutating func sendRequest(into effects: inout [Effect]) {
     guard let request = awaited else { return }
     effects.append(.broadcast(request))
-    repeatsAt = now + pacing.recordSent(isProbe: request.number == 0, heard: heard, at: now)
+    repeatsAt =
+      now
+      + pacing.recordSent(
+        isProbe: request.number == 0, heard: heard, areRepliesDue: areRepliesDue, at: now)
+  }
+
+  /// Whether a correct member has answered, so that the replies of the others should follow soon.
+  var areRepliesDue: Bool { members.quorum.includesCorrect(heard) && !isCongested }
+
+  /// There is a sign that the request or its replies were lost.
+  mutating func repeatSoon(at now: Micros) {
+    let soon = now + pacing.waitAfterLoss
+    repeatsAt = repeatsAt.map { min($0, soon) }
   }
 
   // MARK: Replies
@@ -104,6 +116,8 @@ extension ClientSession {
 
   private mutating func receive(_ reply: Verified<Reply>, into effects: inout [Effect]) {
     guard let seat = reply.seat else { return }
+    let wereDue = areRepliesDue
+    defer { if areRepliesDue, !wereDue { repeatSoon(at: now) } }
     executed.record(reply.value.statement.sequence, of: seat, members: members)
     switch phase {
     case .idle: return

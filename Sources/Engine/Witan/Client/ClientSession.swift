@@ -176,7 +176,7 @@ package struct ClientSession: Sendable {
       timeOut(readAt: index, into: &effects)
     }
     guard let repeatsAt, repeatsAt <= now else { return }
-    pacing.recordTimeout(heard: heard, of: members.quorum)
+    pacing.recordTimeout(heard: heard)
     sendRequest(into: &effects)
     followEpochsIfUnconfirmed(into: &effects)
   }

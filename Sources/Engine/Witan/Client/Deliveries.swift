@@ -1,44 +1,36 @@
 /// Decides which members get a client's present request again. A copy that isn't needed adds to
 /// the load that has delayed the first one.
 struct Deliveries: Sendable {
-  /// A connected member loses a request only if its inbox is full.
-  static let patience = AdmissionLimits.longestWait
-
   private(set) var request: Request?
-  /// The earliest time of each member's next copy.
-  private var due: [ReplicaID: Micros] = [:]
   /// The members that have refused it as busy, and the time at which they get it again.
   private var busy: [ReplicaID] = []
   private(set) var retry: Micros?
-  /// Whether a connected member had no room for it.
+  /// The members that got it again after the last pause, and the time until which they may keep it
+  /// waiting.
+  private var retried: (members: [ReplicaID], until: Micros) = ([], 0)
+  /// Whether the members refused it as busy or stayed silent, so that they may have had no room for it.
   private(set) var wasRepeated = false
   private var backoff = AdmissionLimits.firstBackoff
 
   /// Returns the members that shouldn't get the request now.
-  mutating func send(_ new: Request, to members: Membership, at now: Micros) -> [ReplicaID] {
-    if request != new { self = Deliveries(request: new) }
-    return members.members.map(\.id).filter { member in
-      if busy.contains(member) || now < due[member] ?? 0 { return true }
-      if due.updateValue(now + Self.patience, forKey: member) != nil { wasRepeated = true }
-      return false
+  mutating func send(_ new: Request, areRepliesDue: Bool, at now: Micros) -> [ReplicaID] {
+    if request != new {
+      self = Deliveries(request: new)
+    } else if !areRepliesDue {
+      wasRepeated = true
     }
+    return now < retried.until ? busy + retried.members : busy
   }
 
   init(request: Request? = nil) { self.request = request }
 
-  mutating func record(_ reply: Reply, at now: Micros) {
-    guard reply.body.request == request?.digest, due[reply.signer] != nil else { return }
-    switch reply.body.outcome {
-    case .result: break
-    case .refused(.busy):
-      if !busy.contains(reply.signer) { busy.append(reply.signer) }
-      // The digest keeps clients that were refused together from returning together.
-      retry = retry ?? now + backoff * (256 + UInt64(reply.body.request.bytes[0])) / 512
-    case .refused: due[reply.signer] = nil
-    }
+  /// Records that a member has refused a request as busy.
+  mutating func recordBusy(_ digest: Digest, at member: ReplicaID, _ now: Micros) {
+    guard digest == request?.digest else { return }
+    if !busy.contains(member) { busy.append(member) }
+    // The digest keeps clients that were refused together from returning together.
+    retry = retry ?? now + backoff * (256 + UInt64(digest.bytes[0])) / 512
   }
-
-  mutating func recordLoss(at member: ReplicaID) { due[member] = nil }
 
   /// The members whose pause has ended.
   mutating func takeRetries(at now: Micros) -> [ReplicaID] {
@@ -46,7 +38,7 @@ struct Deliveries: Sendable {
     retry = nil
     wasRepeated = true
     backoff = min(backoff * 2, AdmissionLimits.longestWait)
-    for member in busy { due[member] = now + Self.patience }
-    return exchange(&busy, with: [])
+    retried = (exchange(&busy, with: []), now + AdmissionLimits.longestWait)
+    return retried.members
   }
 }

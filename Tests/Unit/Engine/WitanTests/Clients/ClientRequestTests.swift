@@ -155,7 +155,7 @@ struct ClientRequestTests {
       client.fire()
       #expect(client.request == first)
     }
-    #expect(spans.first == .seconds(1))
+    #expect(spans.first == .seconds(2))
     #expect(spans == spans.sorted())
     #expect(spans.last == .seconds(30))
     client.handle(.timer)
@@ -175,9 +175,12 @@ struct ClientRequestTests {
     var client = try ClientHarness(10)
     client.handle(.submit(tag: 1, operations: [[1]]))
     let first = client.request
-    for id in client.network.ids.prefix(6) {
-      #expect(client.wait == .seconds(1))
+    // The first three may be faulty, so their answers are no sign that the others' were lost.
+    client.receive(.refused(.expired), to: first, at: 5, from: Array(client.network.ids.prefix(3)))
+    #expect(client.wait == .seconds(2))
+    for id in client.network.ids.prefix(6).dropFirst(3) {
       client.receive(.refused(.expired), to: first, at: 5, from: [id])
+      #expect(client.wait == .seconds(1))
       client.fire()
       #expect(client.request == first)
     }
@@ -196,7 +199,7 @@ struct ClientRequestTests {
     var client = try ClientHarness.submitting(after: 10)
     var repetitions: [Int] = []
     for tag: UInt64 in 2...8 {
-      let (request, answeredAt) = (client.request, client.now + .milliseconds(300))
+      let (request, answeredAt) = (client.request, client.now + .milliseconds(4_500))
       var count = 0
       while client.now + (try #require(client.wait)) < answeredAt {
         client.fire()
@@ -213,7 +216,7 @@ struct ClientRequestTests {
           .refused(.expired), to: client.request, at: SequenceNumber(10 + tag), from: [0, 1, 2])
       }
     }
-    #expect(repetitions == [2, 1, 1, 0, 0, 0, 0])
+    #expect(repetitions == [1, 0, 0, 0, 0, 0, 0])
   }
 
   @Test("An expired request is signed again once f + 1 replicas confirm the expiry")
@@ -381,7 +384,11 @@ struct ClientRequestTests {
     let request = client.request
     client.receive(.result([7]), to: request, at: 102, from: [0], epoch: 1)
     let query = try #require(client.query).query
-    for _ in 0..<5 { client.fire() }
+    // The query times out at each member, before the request is repeated.
+    for _ in 0..<5 {
+      client.now = client.now + .milliseconds(400)
+      client.handle(.timer)
+    }
     try #require(client.session.unfinished == 1)
     let change = try client.network.renewal(in: 1, at: 128)
     client.receive(
