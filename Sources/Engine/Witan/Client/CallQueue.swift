@@ -20,7 +20,7 @@ struct CallQueue: Sendable {
 
   /// The number of calls in the next request. If replies are full, each call would be sent many
   /// times.
-  private var limit = Bounds.operations - 1
+  private var limit: Int
 
   /// The size up to which calls share a request: the ``SendWindow`` of a single key.
   private var room = Bounds.blockBytes
@@ -33,6 +33,10 @@ struct CallQueue: Sendable {
 
   /// The size of the present request.
   private(set) var bytesInFlight = 0
+
+  /// `firstLimit` is the number of calls in the first request. It doubles with each request that ends
+  /// in time.
+  init(firstLimit: Int = Bounds.operations - 1) { limit = firstLimit }
 
   var count: Int { open.count }
   var sentTags: some Collection<UInt64> { sent.lazy.map(\.tag) }
@@ -109,27 +113,26 @@ struct CallQueue: Sendable {
       ended = zip(calls, results.indices).map { ($0.tag, results[$1...$1]) }
     }
     if ended.count < calls.count { waiting = calls[ended.count...] + waiting }
-    let earlier = limit
     limit = min(Bounds.operations - 1, 2 * (ended.count < calls.count ? ended.count + 4 : limit))
     // Calls beyond the end of a reply would be sent twice.
     if let size = reply?.count, calls.count > 1, ended.count > 1 {
       limit = min(limit, max(8, ended.count * (Bounds.replyBytes / 16 * 15) / max(1, size)))
     }
     if calls.first?.timeout != nil {
-      limit = min(limit, timelyCount(after: calls.count, in: now - sentAt, limit: earlier))
+      limit = min(limit, timelyCount(after: calls.count, in: now - sentAt))
     }
     return ended.filter { open.remove($0.tag) != nil }
   }
 
   /// The number of calls that a request should have. Under overload each would be longer than the
   /// last, until none ends in time, and other clients can't overtake a part of one.
-  private mutating func timelyCount(after count: Int, in span: Micros, limit: Int) -> Int {
+  private mutating func timelyCount(after count: Int, in span: Micros) -> Int {
     // Smaller requests wouldn't save the time that even the smallest take.
     latency.least = min(latency.least, span)
     latency.lately = count <= 2 ? span : min(latency.lately, span)
     let unavoidable = max(latency.least, min(latency.lately, AdmissionLimits.longWait))
     let target = max(AdmissionLimits.requestTime, unavoidable * 2)
     let possible = Int(clamping: (target * UInt64(count)).rawValue / max(1, span.rawValue))
-    return max(span > AdmissionLimits.requestTime ? 2 : limit, possible)
+    return max(2, possible)
   }
 }

@@ -63,7 +63,7 @@ public struct ClientEngine: Sendable {
   private var actions: ArraySlice<Action> = []
 
   private var calls: [UInt64: OpenCall] = [:]
-  private var requests = CallQueue()
+  private var requests = CallQueue(firstLimit: AdmissionLimits.firstCalls)
   private var rows = CallQueue()
   /// The call of each single read, by the session's tag.
   private var queries: [UInt64: UInt64] = [:]

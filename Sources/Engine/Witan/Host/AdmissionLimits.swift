@@ -24,6 +24,8 @@ package struct AdmissionLimits: Hashable, Sendable {
   static let leastTimeLeft = longestWait + longWait
   /// A client puts no more calls into a request than end in this time, because others wait for it.
   static let requestTime = longWait / 2
+  /// The calls in a client's first request, when it doesn't know yet how long they take.
+  static let firstCalls = 16
   /// The first pause after a refusal. It doubles up to the longest wait.
   static let firstBackoff = longWait
 
