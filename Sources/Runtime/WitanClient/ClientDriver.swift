@@ -60,7 +60,7 @@ final class ClientDriver: @unchecked Sendable {
   func handle(_ event: ClientEngine.Event) { handle([event]) }
 
   private func handle(_ events: [ClientEngine.Event]) {
-    engine.isHeldBack = link.window.isFull
+    link.window.prepare(&engine, of: key)
     engine.handle(events, at: SystemClock.now)
     performActions()
     while let next = link.window.next() { link.drivers[next]?.resume() }

@@ -160,6 +160,9 @@ public struct ClientEngine: Sendable {
     return actions.popFirst()
   }
 
+  /// Another client on the same connections has heard a quorum, or asked for later epochs.
+  mutating func recordCheckOfMembers(at time: Micros?) { session.othersCheckedMembersAt = time }
+
   /// Takes over what another client with the same settings has verified.
   package mutating func catchUp(with other: LightClient, at moment: Moment) {
     now.uptime = max(now.uptime, moment.uptime)

@@ -386,9 +386,11 @@ extension ClientSession {
   /// that the session knows may have left, or ignore a request that exceeds a lowered limit.
   ///
   /// A network under load still confirms its members now and then, and asking sooner would add to
-  /// the load.
+  /// the load. For the same reason, one session asks for all that share its connections.
   mutating func followEpochsIfUnconfirmed(into effects: inout [Effect]) {
-    guard now - (confirmedAt ?? origin ?? now) > Micros(options.probeInterval) else { return }
+    let checkedAt = max(confirmedAt ?? origin ?? now, othersCheckedMembersAt ?? 0)
+    guard now - checkedAt > Micros(options.probeInterval) else { return }
+    askedForEpochsAt = now
     followEpochs(asking: members[Seat(Int(queryNumber % UInt64(members.count)))].id, into: &effects)
   }
 

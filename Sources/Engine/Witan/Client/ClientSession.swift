@@ -85,6 +85,10 @@ package struct ClientSession: Sendable {
   /// The members that recently answered a certified read late, or not at all.
   var slowMembers: Set<ReplicaID> = []
   var followsAgainAt: Micros = 0
+  /// The time at which a silence last made this session ask for later epochs.
+  var askedForEpochsAt: Micros?
+  /// The `membersCheckedAt` of another session on the same connections, if that is the latest one.
+  var othersCheckedMembersAt: Micros?
 
   /// Starts a session for this signer's key.
   ///
@@ -191,6 +195,9 @@ package struct ClientSession: Sendable {
   }
 
   // MARK: Epochs
+
+  /// The time at which this session last heard a quorum, or asked whether the members have changed.
+  var membersCheckedAt: Micros { max(confirmedAt ?? 0, askedForEpochsAt ?? 0) }
 
   /// A quorum has answered, so the members were still in office when they were asked.
   mutating func confirmMembers(askedAt: Micros) {

@@ -10,13 +10,26 @@ package struct SendWindow<Client: Hashable & Sendable>: Sendable {
   private var order: ArraySlice<Client> = []
   private var waiting: Set<Client> = []
 
+  /// The client that has last checked the members, and the latest epoch that any client knows.
+  private var check: (client: Client, at: Micros)?
+  private var epoch: Epoch = 0
+
   package init() {}
 
-  /// The value for `ClientEngine.isHeldBack`, unless `next()` has returned that client.
-  package var isFull: Bool { bytes >= limit || !waiting.isEmpty }
+  /// Call this before each event of a client, unless `next()` has returned that client.
+  package func prepare(_ engine: inout ClientEngine, of client: Client) {
+    engine.isHeldBack = bytes >= limit || !waiting.isEmpty
+    // A client that is in an earlier epoch than the others has to ask for itself.
+    let countsOthers = check?.client != client && engine.session.light.epoch >= epoch
+    engine.recordCheckOfMembers(at: countsOthers ? check?.at : nil)
+  }
 
   /// Call this after each event of a client.
   package mutating func update(_ client: Client, with engine: borrowing ClientEngine) {
+    epoch = max(epoch, engine.session.light.epoch)
+    if case let time = engine.session.membersCheckedAt, time > check?.at ?? 0 {
+      check = (client, time)
+    }
     let size = engine.bytesInFlight
     limit = min(limit, AdmissionLimits.bytesInFlight(under: engine.session.parameters))
     if !engine.session.isCongested {

@@ -90,7 +90,7 @@ package struct Clients: RandomAccessCollection, Sendable {
       fabric.emit(.clients, fabric.names.count + client, .called(call, tag: tag))
     }
     let address = client / perAddress
-    all[client].engine.isHeldBack = windows[address]?.isFull ?? false
+    windows[address, default: SendWindow()].prepare(&all[client].engine, of: client)
     pass(event, to: client, on: &fabric)
     while let next = windows[address]?.next() {
       all[next].engine.isHeldBack = false
