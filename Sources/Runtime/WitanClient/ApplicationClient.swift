@@ -121,6 +121,16 @@ public final class ApplicationClient<App: ReplicatedApplication>: Sendable {
 
   // MARK: Commands
 
+  /// The number of this client's commands that have no result yet, and the time for which the oldest
+  /// has waited. A read counts only if it has to go through a request.
+  ///
+  /// Commands wait in the client for as long as their time-out allows, and no node sees them there.
+  /// A server should refuse new work while the wait is longer than its own users accept.
+  public var backlog: (calls: Int, longestWait: Duration) {
+    let (calls, since) = driver.backlog.withLock { $0 }
+    return (calls, since.map { Duration(SystemClock.uptime - $0) } ?? .zero)
+  }
+
   /// Has a command executed exactly once.
   @discardableResult
   public func submit(_ command: App.Command) async throws -> Executed<App.Reply> {

@@ -11,6 +11,7 @@ final class ClientDriver: @unchecked Sendable {
   var key: PublicKey { secret.signer.publicKey }
   /// For other threads.
   let members: Mutex<Membership>
+  let backlog = Mutex<(calls: Int, since: Micros?)>((0, nil))
   private let lastTag = Atomic<UInt64>(0)
   /// The calls and cancellations that wait for the loop's thread.
   private let arrivals = Mutex<[(event: ClientEngine.Event, caller: Caller?)]>([])
@@ -77,6 +78,9 @@ final class ClientDriver: @unchecked Sendable {
   private func performActions() {
     let open = callers.count
     if let error = secret.takeError() { endAllCalls(with: error) }
+    // First, so that a caller that gets its result no longer counts its own call.
+    let waiting = engine.backlog
+    backlog.withLock { $0 = waiting }
     while let action = engine.next() { perform(action) }
     link.window.update(key, with: engine)
     if callers.count < open { link.share(engine.session.light) }

@@ -39,6 +39,9 @@ struct CallQueue: Sendable {
   init(firstLimit: Int = Bounds.operations - 1) { limit = firstLimit }
 
   var count: Int { open.count }
+  var oldest: UInt64? {
+    (sent.first { open.contains($0.tag) } ?? waiting.first { open.contains($0.tag) })?.tag
+  }
   var sentTags: some Collection<UInt64> { sent.lazy.map(\.tag) }
 
   /// Whether there is a request, but no call waits for it any more.

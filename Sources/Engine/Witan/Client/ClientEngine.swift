@@ -108,6 +108,12 @@ public struct ClientEngine: Sendable {
   /// The number of calls in progress.
   public var unfinished: Int { calls.count }
 
+  /// The calls that are in the present request or wait for a later one, and the uptime at which the
+  /// oldest began.
+  package var backlog: (calls: Int, since: Micros?) {
+    (requests.count, requests.oldest.flatMap { calls[$0]?.began })
+  }
+
   package var bytesInFlight: Int { requests.bytesInFlight }
   package var needsRoom: Bool { requests.count > 0 && requests.bytesInFlight == 0 }
   package var tags: [UInt64] { calls.keys.sorted() }
