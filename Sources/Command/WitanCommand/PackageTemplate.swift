@@ -97,6 +97,7 @@ struct PackageTemplate {
       let owner: PublicKey
 
       /// Every replica runs this for each command. A throw undoes all that the command did.
+      /// If a client can choose how much a command computes, pay for that first: `try tx.spend(n)`.
       func apply(_ command: Command, in tx: inout Transaction) throws -> Done {
         switch command {
         case .add(let name):

@@ -49,7 +49,7 @@ public enum Aborted: Error, Hashable, Codable, CustomStringConvertible {
       "'\(table)' has no index for this look-up; the revision in effect must declare one, and list the table in its settings"
     case .tooLarge: "a reply, error, answer, event or alarm \(limit)"
     case .overQuota: "the network's storage quota is used up; delete rows, or raise it"
-    case .overBudget: "it exceeds its budget; touch fewer rows, or raise request-budget"
+    case .overBudget: "it exceeds its budget; do less in one call, or raise request-budget"
     case .undeclaredError:
       "the application threw an error that isn't its Failure; name the type of its errors with `typealias Failure`"
     case .eventsLost(let oldest):

@@ -56,6 +56,15 @@ public struct ApplicationTransaction<App: ReplicatedApplication> {
     get throws { try state[rows, limit: limit] }
   }
 
+  // MARK: Computing
+
+  /// Pays for computation from the budget. Call it before work whose amount a client can choose, so
+  /// that no request takes much longer than its cost suggests.
+  ///
+  /// A unit should stand for about as much time as reading a row, which is a few microseconds. A
+  /// client can find out the amount, so it must not depend on a secret. A negative one counts as zero.
+  public func spend(_ units: some BinaryInteger) throws { try state.spend(units) }
+
   // MARK: Writing
 
   /// Writes a row, or deletes it if the value is nil.

@@ -35,6 +35,12 @@ final class Meter {
     if cost > budget { throw abort(.overBudget) }
   }
 
+  /// Adds computation that the application declares. An amount beyond the budget counts only up to
+  /// there, so that it neither overflows nor uses up the block's budget.
+  func spend(_ units: Int) throws(Aborted) {
+    try charge(rows: max(0, min(units, min(budget, Int(Int32.max)) + 1 - cost)))
+  }
+
   func chargeWrite(bytes: Int) throws(Aborted) {
     try charge(bytes: bytes)
     changedBytes += Self.space(for: bytes)

@@ -64,6 +64,9 @@ public struct Snapshot {
     }
   }
 
+  /// Pays for computation in a query or in `mayRead`: see ``ApplicationTransaction/spend(_:)``.
+  public func spend(_ units: some BinaryInteger) throws { try meter.spend(Int(clamping: units)) }
+
   @usableFromInline
   func read(_ key: [UInt8]) throws -> [UInt8]? {
     try meter.charge()

@@ -83,7 +83,7 @@ struct Bank: ReplicatedApplication {
       }
       try pay(escrow.amount, to: escrow.payee, .release, in: &tx)
     case .permit(let payee, let rule, let example):
-      guard Mandate(rule: rule).permits(example) else { throw Denied.againstRule }
+      guard try Mandate(rule: rule).permits(example, in: tx) else { throw Denied.againstRule }
       try tx.update(Self.mandates[Pair(tx.sender, payee)], default: Mandate()) { $0.rule = rule }
     case .charge(let payer, let amount): try charge(amount, to: payer, in: &tx)
     case .revoke(let payee): try tx.update(Self.mandates[Pair(tx.sender, payee)]) { $0.rule = nil }
@@ -136,7 +136,9 @@ extension Bank: ProofPolicy {
     var day: UInt64 = 0
     var spent: UInt64 = 0
 
-    func permits(_ amount: UInt64) -> Bool {
+    func permits(_ amount: UInt64, in tx: Transaction) throws -> Bool {
+      // The customer chooses the rule, and a longer one takes longer to evaluate.
+      try tx.spend((rule?.utf8.count ?? 0) / 2)
       guard amount > 0, let rule, let term = try? Bank.term(rule) else { return false }
       // A rule that overflows permits nothing.
       return (try? term.holds(["amount": amount, "spent": spent])) == true
@@ -171,7 +173,7 @@ extension Bank: ProofPolicy {
     let today = tx.now.day
     var mandate = try tx[row, default: Mandate()]
     if mandate.day != today { (mandate.day, mandate.spent) = (today, 0) }
-    guard mandate.permits(amount) else { throw Denied.againstRule }
+    guard try mandate.permits(amount, in: tx) else { throw Denied.againstRule }
     let balance = try tx[Self.balances[payer], default: 0]
     // The payee may not learn the balance.
     guard amount <= balance else { throw Denied.invalidAmount }

@@ -192,6 +192,8 @@ extension Registry: ProofPolicy {
     let owners = try release.approvers.count {
       try state[Self.roles[Pair(release.namespace, $0)]] == .owner
     }
+    // The owners choose the rule, and a longer one takes longer to evaluate.
+    try state.spend(rule.utf8.count / 2)
     return (try? Self.term(rule).holds(["owners": owners, "approvals": approvals])) == true
   }
 }
