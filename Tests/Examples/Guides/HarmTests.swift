@@ -64,9 +64,10 @@ struct HarmTests {
     let client = try network.client(owner)
     let payment = Payroll.Payment(to: owner.publicKey, amount: 1)
     await #expect(throws: Aborted.overBudget) {
-      try await client.submit(Array(repeating: payment, count: 2_001))
+      try await client.submit(Array(repeating: payment, count: 1_964))
     }
-    try await client.submit(Array(repeating: payment, count: 2_000))
+    // A payment costs 5, and its three items nearly a tenth more.
+    try await client.submit(Array(repeating: payment, count: 1_963))
   }
 
   private func takeAfterDeleting(in network: LocalNetwork<Jobs>) async throws {
@@ -74,7 +75,7 @@ struct HarmTests {
       Jobs.Command.cancel(ids: Array($0..<$0 + 100))
     }
     let client = try network.client()
-    try await client.submit(atomically: cancels + Array(repeating: .take, count: 3_000))
+    try await client.submit(atomically: cancels + Array(repeating: .take, count: 2_790))
     try await client.submit(.add(id: 3_500))
     #expect(try await client.submit(.take).reply == 3_500)
   }

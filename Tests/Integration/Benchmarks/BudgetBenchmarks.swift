@@ -16,9 +16,14 @@ enum BudgetBenchmarks {
     case numbers = "read a row of 1,000 numbers"
     case records = "read a row of 250 records"
     case writeRecords = "write that row"
+    case names = "read a row with a dictionary of 250 names"
+    case writeNames = "write that row, whose names must be sorted"
+    case cases = "read a row of 250 cases of an enumeration"
   }
 
   private struct Record: Codable { var a = 0 }
+
+  private enum Case: Codable { case one, other }
 
   private struct Spender: ReplicatedApplication {
     enum Command: Codable { case fill(from: UInt64), spend(Use, seed: UInt64) }
@@ -27,6 +32,9 @@ enum BudgetBenchmarks {
     static let large = Row<[UInt8]>("large")
     static let numbers = Row<[Int]>("numbers")
     static let records = Row<[Record]>("records")
+    static let names = Row<[String: Int]>("names")
+    static let allNames = Dictionary(uniqueKeysWithValues: (0..<250).map { ("\($0)", 0) })
+    static let cases = Row<[Case]>("cases")
     static let settings = Settings(name: "spender")
 
     static func key(_ number: UInt64) -> UInt64 { number % 1_000_000 &* 0x9E37_79B9_7F4A_7C15 }
@@ -35,6 +43,8 @@ enum BudgetBenchmarks {
       try tx.set(Self.large, to: Array(repeating: 0, count: 60_000))
       try tx.set(Self.numbers, to: Array(repeating: 0, count: 1_000))
       try tx.set(Self.records, to: Array(repeating: Record(), count: 250))
+      try tx.set(Self.names, to: Self.allNames)
+      try tx.set(Self.cases, to: Array(repeating: .other, count: 250))
     }
 
     func apply(_ command: Command, in tx: inout Transaction) throws -> Done {
@@ -61,6 +71,9 @@ enum BudgetBenchmarks {
       case .large: _ = try tx[Self.large]
       case .numbers: _ = try tx[Self.numbers]
       case .records: _ = try tx[Self.records]
+      case .names: _ = try tx[Self.names]
+      case .writeNames: try tx.set(Self.names, to: Self.allNames)
+      case .cases: _ = try tx[Self.cases]
       case .writeRecords: try tx.set(Self.records, to: Array(repeating: Record(), count: 250))
       }
     }

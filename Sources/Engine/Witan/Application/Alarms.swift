@@ -155,6 +155,7 @@ extension ReplicatedApplication {
         try tx.state.meter.chargeWrite(bytes: size)
         try tx.changeStorage(from: size, to: nil)
         tx.state.map.put(alarm.key, nil)
+        try tx.state.meter.charge(itemsOf: value)
         try wake(CBOR.decode(from: value), in: &tx)
       }
       output.alarms.append(value)

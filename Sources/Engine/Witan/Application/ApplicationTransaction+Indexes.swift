@@ -9,6 +9,9 @@ extension ApplicationTransaction {
     try state.meter.charge()
     for _ in 0..<2 * table.indexes.count { try state.meter.chargeWrite(bytes: 0) }
     let former = try state.bytes(of: key)
+    // Both rows are decoded for their indexed fields.
+    try state.meter.charge(itemsOf: former ?? [])
+    try state.meter.charge(itemsOf: value ?? [])
     do {
       let old = try table.entries(ofRow: key, with: former)
       let new = try table.entries(ofRow: key, with: value)

@@ -71,6 +71,7 @@ extension ApplicationTransaction {
     -> CallResult
   {
     guard operation.first == Request.separateCalls[0] else {
+      try state.meter.charge(itemsOf: operation)
       let command: App.Command = try CBOR.decodeCall(operation)
       if let unchecked, unchecked.needsProof(command) {
         throw NeedsAnotherRequest()

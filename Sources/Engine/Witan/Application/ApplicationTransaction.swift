@@ -84,6 +84,7 @@ public struct ApplicationTransaction<App: ReplicatedApplication> {
     guard let bytes = try? CBOR.encode(value), key.count + bytes.count <= Bounds.rowBytes else {
       throw state.meter.abort(.unwritable(table: RowRange(prefix: key).table))
     }
+    try state.meter.charge(itemsOf: bytes)
     try change(key, to: bytes)
   }
 
@@ -183,6 +184,7 @@ public struct ApplicationTransaction<App: ReplicatedApplication> {
     // An ``EventBatch`` adds three levels.
     guard let bytes = try? CBOREncoder.encode(value, depth: 3), bytes.count <= Bounds.rowBytes
     else { throw state.meter.abort(.tooLarge) }
+    try state.meter.charge(itemsOf: bytes)
     return bytes
   }
 

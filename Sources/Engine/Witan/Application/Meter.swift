@@ -1,11 +1,14 @@
 /// Counts the cost of a request, of a block's alarms, or of a query, and ends a call that exceeds
 /// the budget. All replicas count alike.
 ///
-/// A row, a range, an event and an alarm each cost 1, plus 1 for each whole KiB. The price is
-/// coarse on purpose: a client can find out where a budget ends, and must not learn from that
-/// whether a private row exists, or how large a number in it is.
+/// A row, a range, an event and an alarm each cost 1, plus 1 for each whole KiB. Encoding or
+/// decoding a value costs 1 for each 32 items in it. The price is coarse on purpose: a client can
+/// find out where a budget ends, and must not learn from that whether a private row exists, or how
+/// large a number in it is.
 final class Meter {
   static let unitBytes = 1_024
+  /// Few rows have this many fields, and decoding them takes a few times as long as reading a row.
+  static let unitItems = 32
   /// The step in which memory and storage are counted, for the same reason.
   static let spaceStep = 256
 
@@ -33,6 +36,14 @@ final class Meter {
     if let fault { throw fault }
     count(rows: rows, bytes: bytes)
     if cost > budget { throw abort(.overBudget) }
+  }
+
+  /// Adds the work of encoding or decoding a value, which depends on its items rather than its size.
+  @inline(__always)
+  func charge(itemsOf encoded: [UInt8]) throws(Aborted) {
+    guard encoded.count >= Self.unitItems else { return }
+    let units = CBOR.countItems(in: encoded) / Self.unitItems
+    if units > 0 { try charge(rows: units) }
   }
 
   /// Adds computation that the application declares. An amount beyond the budget counts only up to

@@ -86,6 +86,7 @@ extension ReplicatedApplication {
       return CallResult(batch, limit: .max)
     case .query(let bytes):
       guard bytes.count <= Bounds.rowBytes else { throw Aborted.malformed }
+      try meter.charge(itemsOf: bytes)
       return CallResult(try answer(CBOR.decodeCall(bytes), for: reader, in: state))
     }
   }

@@ -44,6 +44,7 @@ public struct Snapshot {
       do {
         while found.count < limit, let row = try reader.next() {
           try meter.charge(rows: row.entry == nil ? 1 : 2, bytes: row.key.count + row.value.count)
+          try meter.charge(itemsOf: row.value)
           found.append(try rows.decode(row.key, row.value))
         }
       } catch { throw meter.abort(error as? Aborted ?? .unreadable(table: rows.range.table)) }
@@ -75,6 +76,7 @@ public struct Snapshot {
 
   @usableFromInline
   func decode<Value: Decodable>(_ bytes: [UInt8], of key: [UInt8]) throws -> Value {
+    try meter.charge(itemsOf: bytes)
     do { return try CBOR.decode(Value.self, from: bytes) } catch {
       throw meter.abort(.unreadable(table: RowRange(prefix: key).table))
     }

@@ -40,6 +40,29 @@ public enum CBOR {
     return value
   }
 
+  /// The number of values in these bytes, including lists and maps themselves but not the keys of
+  /// maps. If the bytes aren't valid, the number is at most theirs.
+  package static func countItems(in bytes: [UInt8]) -> Int {
+    var items = 0
+    var offset = 0
+    while offset < bytes.count {
+      let kind = Kind(rawValue: bytes[offset] >> 5)
+      let short = Int(bytes[offset] & 31)
+      let width = short < 24 ? 0 : 1 << min(short - 24, 3)
+      guard width < bytes.count - offset else { break }
+      offset += 1 + width
+      items += 1
+      guard kind == .bytes || kind == .text || kind == .map else { continue }
+      let argument = (offset - width..<offset).reduce(UInt64(width == 0 ? short : 0)) {
+        $0 << 8 | UInt64(bytes[$1])
+      }
+      // Decoding refuses a longer one before it does any other work.
+      guard argument <= UInt64(bytes.count - offset) else { break }
+      if kind == .map { items -= Int(argument) } else { offset += Int(argument) }
+    }
+    return max(0, items)
+  }
+
   /// The major type of an item.
   package enum Kind: UInt8 { case unsigned, negative, bytes, text, list, map, tag, simple }
 

@@ -45,7 +45,7 @@ public struct Parameters: Hashable, Sendable, Canonical {
   /// request shares it between its claims.
   public var claimBudget: UInt32 = 10_000_000
   /// The maximum cost of a request, an alarm or a query. Each row that it reads or writes costs 1,
-  /// plus 1 for each whole KiB. So does each range, event and alarm.
+  /// plus 1 for each whole KiB and for each 32 items in it. So does each range, event and alarm.
   public var requestBudget: UInt32 = 10_000
   /// Once the requests of a block have cost this much, the others wait for a later block.
   public var blockBudget: UInt32 = 20_000

@@ -203,6 +203,8 @@ struct StoreModel: Sendable {
 
   private mutating func run(_ operation: [UInt8], reading readable: inout Int) throws -> [UInt8] {
     guard operation.starts(with: Request.separateCalls) else {
+      // A command of the store is one item, but a forged one may have many.
+      if case let price = CBOR.countItems(in: operation) / 32, price > 0 { try pay(price) }
       guard let command = KeyValueStore.Command(operation) else { throw Aborted.malformed }
       return try CBOR.encode(run(command))
     }
