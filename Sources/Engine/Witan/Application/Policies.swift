@@ -17,16 +17,20 @@ extension ProofPolicy {
   public func requirement(for request: Request, under parameters: Parameters) -> ProofRequirement? {
     // A command with claims never runs in a shared request.
     guard !Self.isShared(request) else { return nil }
-    let commands = request.operations.compactMap {
-      try? CBOR.decodeStrictly(Command.self, from: $0)
-    }
-    let all: [Obligation]
-    do { all = try commands.flatMap(claims) } catch { return .refusal("\(error)") }
-    let budget = all.reduce(UInt64(0)) { $0 + UInt64($1.budget) }
-    guard budget <= parameters.claimBudget else {
-      return .refusal(
-        "its claims ask for \(budget) together; at most \(parameters.claimBudget) is allowed",
-        isFinal: false)
+    var all: [Obligation] = []
+    var budget: UInt64 = 0
+    // This runs on the thread that votes, so it ends at the first claim beyond the budget.
+    for operation in request.operations {
+      guard let command = try? CBOR.decodeStrictly(Command.self, from: operation) else { continue }
+      let next: [Obligation]
+      do { next = try claims(for: command) } catch { return .refusal("\(error)") }
+      all += next
+      budget = next.reduce(budget) { $0 + UInt64($1.budget) }
+      guard budget <= parameters.claimBudget else {
+        return .refusal(
+          "its claims ask for at least \(budget) together; at most \(parameters.claimBudget) is allowed",
+          isFinal: false)
+      }
     }
     return all.isEmpty ? nil : ProofRequirement(all)
   }
