@@ -125,7 +125,7 @@ extension Engine {
     let body = AnswerBody(
       client: ticket.client, query: ticket.query, outcome: outcome, lineage: lineage,
       certification: certification)
-    if case .result = outcome { statistics.queries.record(latency: now.uptime - entry.arrival) }
+    if case .result = outcome { statistics.queries.served.record(now.uptime - entry.arrival) }
     send(body, at: sequence, on: ticket.connection)
   }
 }

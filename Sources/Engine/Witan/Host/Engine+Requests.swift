@@ -157,10 +157,11 @@ extension Engine {
   /// Charges the senders of an executed block, and refuses what they have sent beyond their share.
   mutating func recordService(of execution: Execution, with result: ExecutionResult) {
     pace.end(execution, agreementTime: replica.pacemaker.retransmission, at: now.uptime)
+    statistics.executions.record(pace.lastDuration)
     var costs: [Sender: Int] = [:]
     for (request, cost) in zip(execution.requests, result.costs) {
       guard let arrival = mempool.arrival(of: request.digest) else { continue }
-      statistics.requests.record(latency: now.uptime - arrival)
+      statistics.requests.served.record(now.uptime - arrival)
       for sender in mempool.senders(of: request.digest) { costs[sender, default: 0] += cost }
     }
     withdraw(removeRequests(of: execution))

@@ -21,7 +21,9 @@ extension Engine {
   }
 
   mutating func finishJob(_ done: StateJob.Done) {
+    let isSave = stateJobs.job == .save
     let isCurrent = stateJobs.end(for: replica, at: now.uptime)
+    if isSave { statistics.saves.record(stateJobs.schedule.lastDuration) }
     read(from: done.pages)
     if isCurrent, case .saved(let roots) = done.outcome { return recordSaved(roots) }
     add(.rebase(nil))

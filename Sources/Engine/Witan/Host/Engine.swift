@@ -230,7 +230,10 @@ package struct Engine: Sendable {
     case .timer: fireTimers()
     case .written(let size):
       gate.recordWritten(journalSize: size)
-      if let span = disk.end(at: now.uptime) { replica.pacemaker.addSync(span) }
+      if let span = disk.end(at: now.uptime) {
+        replica.pacemaker.addSync(span)
+        statistics.syncs.record(span)
+      }
       if replica.pacemaker.rewrite.ended == nil { feed(.rewritten) }
     case .archived:
       disk.end(at: now.uptime)

@@ -13,23 +13,29 @@ package struct SenderTraffic: Hashable, Sendable {
   fileprivate var lastFrame: Micros = 0
 }
 
-/// How a host's requests, or its queries, have ended.
-package struct CallStatistics: Sendable {
-  /// The upper bounds of the latencies that are counted together.
+/// Counts durations by their length.
+package struct DurationCounts: Sendable {
+  /// The upper bounds of the durations that are counted together.
   package static let bounds = [1, 2, 5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 5_000, 10_000].map(
     Micros.milliseconds)
 
-  /// The number of served calls for each bound, and then the slower ones.
-  package private(set) var served = [UInt64](repeating: 0, count: bounds.count + 1)
-  package private(set) var totalLatency: Micros = 0
+  /// The number of durations for each bound, and then that of the longer ones.
+  package private(set) var counts = [UInt64](repeating: 0, count: bounds.count + 1)
+  package private(set) var sum: Micros = 0
+
+  mutating func record(_ duration: Micros) {
+    counts[Self.bounds.firstIndex { duration <= $0 } ?? Self.bounds.count] += 1
+    sum = sum + duration
+  }
+}
+
+/// How a host's requests, or its queries, have ended.
+package struct CallStatistics: Sendable {
+  /// The latencies of the calls that were served.
+  package internal(set) var served = DurationCounts()
   package internal(set) var refused: [Refusal: UInt64] = [:]
   /// The frames for which the inbox had no room.
   package internal(set) var dropped: UInt64 = 0
-
-  mutating func record(latency: Micros) {
-    served[Self.bounds.firstIndex { latency <= $0 } ?? Self.bounds.count] += 1
-    totalLatency = totalLatency + latency
-  }
 }
 
 /// Counts for the operator. Nothing that a host does depends on them.
@@ -40,6 +46,11 @@ package struct HostStatistics: Sendable {
   package internal(set) var droppedFrames: UInt64 = 0
   /// The time for which blocks were being executed.
   package internal(set) var executionTime: Micros = 0
+  /// The durations of the journal's synced appends, of saves of the state, and of the execution of
+  /// blocks.
+  package internal(set) var syncs = DurationCounts()
+  package internal(set) var saves = DurationCounts()
+  package internal(set) var executions = DurationCounts()
 
   package init() {}
 

@@ -24,7 +24,6 @@ extension NodeStatus {
       "fetchedBytes": .unsigned(metrics.fetchedBytes),
       "viewChanges": .unsigned(metrics.viewChanges),
       "journalWrites": .unsigned(metrics.journalWrites),
-      "journalMillis": .number(Double(Micros(metrics.journalTime).rawValue) / 1e3),
     ]
   }
 }

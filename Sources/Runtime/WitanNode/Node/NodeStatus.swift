@@ -69,8 +69,8 @@ public struct NodeMetrics: Hashable, Sendable {
   public internal(set) var fetchedBytes: UInt64 = 0
   public internal(set) var viewChanges: UInt64 = 0
   public internal(set) var journalWrites: UInt64 = 0
-  /// The total duration of these writes.
-  public internal(set) var journalTime: Duration = .zero
+  /// Connections of clients that were closed to make room for others.
+  public internal(set) var evictedConnections: UInt64 = 0
 }
 
 extension NodeStatus {
@@ -96,7 +96,10 @@ extension NodeStatus {
       ("fetched_bytes", "Bytes of state fetched from peers.", metrics.fetchedBytes),
       ("view_changes", "Views entered, including regular turns.", metrics.viewChanges),
       ("journal_writes", "Synced writes to the journal.", metrics.journalWrites),
-      ("journal_microseconds", "Duration of these writes.", Micros(metrics.journalTime).rawValue),
+      (
+        "evicted_connections", "Clients' connections closed for lack of room.",
+        metrics.evictedConnections
+      ),
     ]
   }
 

@@ -40,8 +40,8 @@ final class ReplicaLoop {
   /// Questions that the node answers on this thread. A single address gets an eighth of them.
   private var questions = Allowance(burst: 1_024, perSecond: 2_048)
   private var metrics = NodeMetrics()
-  /// Nil unless a write is in progress. The host requests one at a time.
-  private var writeBegan: Micros?
+  /// The host requests one write at a time.
+  private var isWriting = false
   private var isDiskHanging = false
   /// Whether the next write replaces the journal, which may lack its owner or have records that the
   /// host doesn't know.
@@ -104,7 +104,7 @@ final class ReplicaLoop {
       {
         switch event {
         case .received(let events):
-          if writeBegan != nil, published.status.isDiskFull {
+          if isWriting, published.status.isDiskFull {
             host.handle(.diskFull, at: SystemClock.now)
           }
           for event in events { handle(event) }
@@ -148,7 +148,7 @@ final class ReplicaLoop {
     switch event {
     case .written, .archived:
       metrics.journalWrites += 1
-      metrics.journalTime += Duration(SystemClock.uptime - (writeBegan.take() ?? 0))
+      isWriting = false
     default: break
     }
     host.handle(event, at: SystemClock.now)
@@ -181,6 +181,7 @@ final class ReplicaLoop {
     case .clientJoined(let connection, let address):
       host.handle(.clientJoined(connection, address: address), at: SystemClock.now)
     case .clientLeft(let connection): host.handle(.clientLeft(connection), at: SystemClock.now)
+    case .clientEvicted: metrics.evictedConnections += 1
     case .connected(let id):
       connected.insert(id)
       healthDue = 0
@@ -346,7 +347,7 @@ final class ReplicaLoop {
   }
 
   private func write(_ work: @escaping @Sendable () throws -> HostEvent) {
-    writeBegan = SystemClock.uptime
+    isWriting = true
     submit(to: journal) { [storage] in try storage.waitingForSpace(work) }
   }
 

@@ -212,7 +212,7 @@ final class Exchange: @unchecked Sendable {
         ($0.value.usedAt, $0.key) < ($1.value.usedAt, $1.key)
       }
       if let idlest = idlest.flatMap({ connections[$0.key] }) {
-        connections.close(idlest, ConnectionFailure("too many clients are connected"))
+        evict(idlest, because: "too many clients are connected")
       }
     case .frame(let frame):
       clients[connection.number]?.usedAt = SystemClock.uptime
@@ -248,7 +248,12 @@ final class Exchange: @unchecked Sendable {
     for connection in open.sorted(by: { $0.bufferedBytes < $1.bufferedBytes }) {
       total += connection.bufferedBytes
       guard total > limit else { continue }
-      connections.close(connection, ConnectionFailure("clients hold too much memory"))
+      evict(connection, because: "clients hold too much memory")
     }
+  }
+
+  private func evict(_ connection: Connection, because reason: String) {
+    events.append(.clientEvicted)
+    connections.close(connection, ConnectionFailure(reason))
   }
 }

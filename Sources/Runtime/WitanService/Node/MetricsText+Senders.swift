@@ -2,18 +2,18 @@ import Witan
 import WitanEvents
 
 extension MetricsText {
-  /// Adds what clients experience.
+  /// Adds the calls that have reached the node.
   mutating func addCalls(of statistics: HostStatistics) {
     let kinds = [("request", statistics.requests), ("query", statistics.queries)]
     for (kind, calls) in kinds {
       histogram(
         "witan_\(kind)_duration_seconds", "From the check of a \(kind) to its result.",
-        bounds: CallStatistics.bounds, counts: calls.served, sum: calls.totalLatency)
+        calls.served)
     }
     counter("witan_calls_total", "Requests and queries that have ended, by outcome.") { family in
       for (kind, calls) in kinds {
         let refused = Refusal.allCases.map { ($0.label, calls.refused[$0] ?? 0) }
-        let others = [("served", calls.served.reduce(0, +)), ("dropped", calls.dropped)]
+        let others = [("served", calls.served.counts.reduce(0, +)), ("dropped", calls.dropped)]
         for (outcome, count) in others + refused {
           family.sample(count, [("kind", kind), ("outcome", outcome)])
         }

@@ -52,7 +52,7 @@ extension NodeService {
       "executed": .count, "stable": .count, "connected": [.count], "waitingRequests": .count,
       "votes": .flag, "executedRequests": .count, "fetchedBytes": .count, "viewChanges": .count,
       "migration": .optional(.count), "solverProblem": .optional(.text), "journalWrites": .count,
-      "journalMillis": .number, "stuckBlock": .optional(.count), "unheard": [.count],
+      "stuckBlock": .optional(.count), "unheard": [.count],
       "convicted": [.count], "clockOffsetMillis": .number, "follows": .flag,
       "source": .optional(.count), "alarmProblem": .optional(.text),
     ]

@@ -185,6 +185,8 @@ public final class NodeService<App: ReplicatedApplication>: Sendable {
       }
     }
     page.addCalls(of: health.inspection.statistics)
+    page.addWork(of: health.inspection.statistics)
+    page.addProcess()
     page.gauge("witan_oldest_request_seconds", "The time for which the oldest request has waited.")
     {
       $0.sample(health.inspection.longestWait.inSeconds)

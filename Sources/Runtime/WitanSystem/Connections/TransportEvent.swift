@@ -9,6 +9,8 @@ public enum TransportEvent: Sendable {
   case clientJoined(UInt64, address: UInt64)
   /// The connection of a client has ended.
   case clientLeft(UInt64)
+  /// A client's connection is being closed to make room for others. ``clientLeft(_:)`` follows.
+  case clientEvicted
   case connected(ReplicaID)
   case disconnected(ReplicaID, reason: String)
   /// Several attempts to connect have failed. Further failures aren't reported until one succeeds.

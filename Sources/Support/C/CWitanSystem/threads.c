@@ -107,6 +107,8 @@ uint64_t witan_process_time(int process) {
 }
 
 long witan_resident_bytes(int process) { return usage_of(process).pti_resident_size; }
+
+static long virtual_bytes(int process) { return usage_of(process).pti_virtual_size; }
 #else
 bool witan_monitor_wait_until(witan_monitor *monitor, uint64_t microseconds) {
   struct timespec deadline = span_of(microseconds);
@@ -118,17 +120,37 @@ uint64_t witan_process_time(int process) {
   return clock_getcpuclockid(process, &clock) ? 0 : time_of(clock);
 }
 
-long witan_resident_bytes(int process) {
+static long memory_of(int process, const char *format) {
   char path[32];
   long pages;
   snprintf(path, sizeof path, "/proc/%d/statm", process);
   FILE *file = fopen(path, "re");
   if (!file) return 0;
-  if (fscanf(file, "%*d %ld", &pages) != 1) pages = 0;
+  if (fscanf(file, format, &pages) != 1) pages = 0;
   fclose(file);
   return pages * sysconf(_SC_PAGESIZE);
 }
+
+long witan_resident_bytes(int process) { return memory_of(process, "%*d %ld"); }
+
+static long virtual_bytes(int process) { return memory_of(process, "%ld"); }
 #endif
+
+static uint64_t loaded_at;
+__attribute__((constructor)) static void record_loading(void) { loaded_at = witan_time_of_day(); }
+
+witan_usage witan_own_usage(void) {
+  witan_usage usage = {witan_process_time(getpid()), loaded_at, witan_resident_bytes(getpid()), virtual_bytes(getpid())};
+  struct rlimit limit;
+  if (!getrlimit(RLIMIT_NOFILE, &limit)) usage.fileLimit = limit.rlim_cur;
+  void *folder = witan_opendir("/dev/fd");
+  if (!folder) return usage;
+  for (const char *name; (name = witan_readdir(folder));) usage.openFiles += name[0] != '.';
+  witan_closedir(folder);
+  // The folder itself was open.
+  if (usage.openFiles) usage.openFiles--;
+  return usage;
+}
 
 long witan_faulted_bytes(void) {
   struct rusage usage;

@@ -85,6 +85,20 @@ struct NodeServiceTests {
       #expect((result == nil) == (method.name == "ledger_getClaim"))
     }
     #expect(service.metrics.contains(/\nwitan_journal_writes_total [1-9]/))
+    let positive = [
+      "witan_sync_duration_seconds_count", "witan_execution_duration_seconds_count",
+      "process_cpu_seconds_total", "process_resident_memory_bytes", "process_virtual_memory_bytes",
+      "process_open_fds", "process_max_fds", "process_start_time_seconds",
+    ]
+    // The service looks at the replica about once a second.
+    while service.metrics.contains("\nwitan_execution_duration_seconds_count 0\n") {
+      try await Task.sleep(for: .milliseconds(50))
+    }
+    let lines = service.metrics.split(separator: "\n")
+    for name in positive {
+      let value = lines.first { $0.hasPrefix("\(name) ") }?.split(separator: " ").last
+      #expect(value.flatMap { Double($0) } ?? 0 > 0, "\(name)")
+    }
     var stranger = client
     stranger.token = nil
     let open = service.methods.map(\.name).filter { name in

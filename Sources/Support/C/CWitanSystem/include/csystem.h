@@ -183,6 +183,12 @@ void witan_end_with_parent(void);
 /// The number of descriptors that this process may open, after raising it as far as possible.
 long witan_raise_file_limit(void);
 
+/// Times are nanoseconds: the processor time, and the time of day at which the program was loaded. Unknown values are zero.
+typedef struct {
+  uint64_t time, began, residentBytes, virtualBytes, openFiles, fileLimit;
+} witan_usage;
+witan_usage witan_own_usage(void);
+
 /// Blocks SIGINT, SIGTERM, SIGHUP and SIGCHLD on this thread and later ones, for `witan_next_signal`.
 void witan_block_signals(void);
 int witan_next_signal(void);
