@@ -5,11 +5,11 @@ import WitanText
 /// tolerates.
 ///
 /// Nodes calculate it from their peers' statuses, and clients from the nodes' answers. A member
-/// counts only if it votes, its clock is right, and it exchanges messages with all others that
-/// count.
+/// counts only if it votes, keeps up with the others, has a right clock, and exchanges messages with
+/// all others that count.
 package struct NetworkHealth: Sendable {
   package enum Standing: String, Sendable {
-    case voting, missing, rejoining
+    case voting, missing, rejoining, behind
     case lackingState = "lacking state"
     case notVoting = "not voting"
     case wrongClock = "on a wrong clock"
@@ -23,8 +23,13 @@ package struct NetworkHealth: Sendable {
     var unheard: Set<ReplicaID>
     /// The amount by which its clock is ahead of any that all reports share.
     var clockOffset: Duration
+    /// The time for which others have had a block that it hasn't executed.
+    var lag: Micros
 
-    package init(_ standing: Standing, unheard: some Sequence<ReplicaID>, clockOffset: Duration) {
+    package init(
+      _ standing: Standing, unheard: some Sequence<ReplicaID>, clockOffset: Duration, lag: Micros
+    ) {
+      self.lag = lag
       self.standing = standing
       self.unheard = Set(unheard)
       self.clockOffset = clockOffset
@@ -35,14 +40,18 @@ package struct NetworkHealth: Sendable {
   /// directions.
   private static let clockLimit = Duration.milliseconds(2_500)
 
+  /// A member with this lag counts as failed: calls take at least as long once they need its reply.
+  /// `alerts.yml` has the same number.
+  package static let lagLimit = Micros.seconds(2)
+
   package let members: Membership
   package let convicted: [ReplicaID]
   private var reports: [ReplicaID: Report]
   /// The number of further members that may fail, or nil without a quorum.
   package private(set) var toleratedFailures: Int?
 
-  /// Convicted members, and those that can't judge claims, keep the network running. But they have
-  /// failed already.
+  /// Members that are convicted, are behind or can't judge claims keep the network running. But they
+  /// have failed already.
   package init(
     of members: Membership, reports: [ReplicaID: Report], convicted: [ReplicaID] = [],
     withoutSolver: [ReplicaID] = []
@@ -52,7 +61,9 @@ package struct NetworkHealth: Sendable {
     self.reports = reports
     findWrongClocks()
     findCuts()
-    guard members.toleratedFailures(among: voting) != nil else { return }
+    let hasQuorum = members.toleratedFailures(among: voting) != nil
+    for id in voting where isSlow(id) { self.reports[id]?.standing = .behind }
+    guard hasQuorum else { return }
     toleratedFailures =
       members.toleratedFailures(among: Set(voting).subtracting(convicted + withoutSolver)) ?? 0
   }
@@ -65,7 +76,8 @@ package struct NetworkHealth: Sendable {
     let reports = statuses.mapValues { status in
       Report(
         status["votes"] == .bool(true) ? .voting : .notVoting, unheard: replicas(status["unheard"]),
-        clockOffset: .milliseconds(max(-1e15, min(status["clockOffsetMillis"]?.real ?? 0, 1e15))))
+        clockOffset: .milliseconds(max(-1e15, min(status["clockOffsetMillis"]?.real ?? 0, 1e15))),
+        lag: .milliseconds(status["lagMillis"]?.unsigned ?? 0))
     }
     let accused = statuses.mapValues { replicas($0["convicted"]) }
     self.init(
@@ -129,6 +141,18 @@ package struct NetworkHealth: Sendable {
     reports[member]?.clockOffset ?? .zero
   }
 
+  /// Nil for a member that isn't heard.
+  package func lag(of member: ReplicaID) -> Micros? { reports[member]?.lag }
+
+  private func isSlow(_ member: ReplicaID) -> Bool { lag(of: member) ?? 0 >= Self.lagLimit }
+
+  /// Names each member that is behind, whatever else is wrong with it.
+  package var lags: [String] { members.members.map(\.id).filter(isSlow).map(lagText) }
+
+  private func lagText(of member: ReplicaID) -> String {
+    "\(member) is \(Micros.seconds((lag(of: member) ?? 0).rawValue / 1_000_000)) behind"
+  }
+
   private var voting: [ReplicaID] {
     members.members.filter { $0.power > 0 && standing(of: $0.id) == .voting }.map(\.id)
   }
@@ -141,6 +165,7 @@ package struct NetworkHealth: Sendable {
   package func problem(of member: ReplicaID) -> String? {
     switch standing(of: member) {
     case .voting: return convicted.contains(member) ? "\(member) is proven to be faulty" : nil
+    case .behind: return lagText(of: member)
     case .wrongClock:
       let offset = clockOffset(of: member)
       let amount = Micros.seconds(UInt64((abs(offset / .seconds(1))).rounded()))

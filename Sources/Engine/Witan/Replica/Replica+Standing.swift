@@ -1,7 +1,17 @@
+/// What a member has said in its latest status.
+package struct PeerStanding: Sendable {
+  package let peer: ReplicaID
+  package let standing: StatusBody.Standing
+  package let unheard: [ReplicaID]
+  package let executed: SequenceNumber
+  /// The uptime at which the status arrived.
+  package let at: Micros
+}
+
 /// The part that each member takes, as far as its statuses show.
 struct Standings: Sendable {
   /// The latest status of each seat. Empty until the first one.
-  fileprivate var latest: [(standing: StatusBody.Standing, unheard: [ReplicaID], at: Micros)?] = []
+  fileprivate var latest: [PeerStanding?] = []
   /// The members that this replica reports as unheard.
   fileprivate(set) var unheard: [ReplicaID] = []
   /// The time until which a member is taken to be rejoining.
@@ -25,10 +35,13 @@ extension Replica {
     rejoining != nil ? .rejoining : lacksState || split != nil ? .lackingState : .voting
   }
 
-  mutating func record(_ status: StatusBody, of seat: Seat, into effects: inout Effects) {
+  mutating func record(_ sealed: Status, of seat: Seat, into effects: inout Effects) {
+    let status = sealed.body
     if standings.latest.isEmpty { standings.latest = Array(repeating: nil, count: members.count) }
-    standings.latest[seat.index] = (status.standing, status.unheard, now)
     let member = members[seat].id
+    standings.latest[seat.index] = PeerStanding(
+      peer: member, standing: status.standing, unheard: status.unheard,
+      executed: sealed.statement.sequence, at: now)
     standings.unheard.removeAll { $0 == member }
     guard status.standing == .rejoining, parameters.certificationDelay > .zero else {
       if standings.haste?.seat == seat { standings.haste = nil }
@@ -82,13 +95,9 @@ extension Replica {
   }
 
   /// What other members have recently reported.
-  package var peerStandings:
-    [(peer: ReplicaID, standing: StatusBody.Standing, unheard: [ReplicaID])]
-  {
+  package var peerStandings: [PeerStanding] {
     let silence = silence
-    return zip(members.members, standings.latest).compactMap { member, last in
-      last.flatMap { now - $0.at <= silence ? (member.id, $0.standing, $0.unheard) : nil }
-    }
+    return standings.latest.compactMap(\.self).filter { now - $0.at <= silence }
   }
 
   /// The time without a status after which a member counts as unheard.

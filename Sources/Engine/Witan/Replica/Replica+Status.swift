@@ -165,7 +165,7 @@ extension Replica {
       return nil
     }
     guard members.seat(of: status.signer) == seat else { return .futureView }
-    record(status.body, of: seat, into: &effects)
+    record(status, of: seat, into: &effects)
     guard !probe.isAnswer else { return receive(answer: status, seat: seat) }
     guard allowances.spend(1, by: seat, at: now) else { return .overQuota }
     probe.isAnswer = true

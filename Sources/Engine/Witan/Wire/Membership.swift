@@ -116,7 +116,7 @@ public struct Membership: Sendable, Canonical {
 
   /// The highest value that members with more than f voting power have reached. `values` are by
   /// seat. One of these members is correct.
-  func credible<Value: Comparable>(_ values: [Value?]) -> Value? {
+  package func credible<Value: Comparable>(_ values: [Value?]) -> Value? {
     let known = values.enumerated().compactMap { index, value in value.map { (index, $0) } }
     var power: VotingPower = 0
     for (index, value) in known.sorted(by: { $0.1 > $1.1 }) {

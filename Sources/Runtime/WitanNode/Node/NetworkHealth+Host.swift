@@ -3,15 +3,24 @@ import WitanClient
 
 extension NetworkHealth {
   /// The network as a member sees it.
-  init(seenBy host: borrowing Host, with status: NodeStatus) {
+  init(
+    seenBy host: borrowing Host, with status: NodeStatus, _ frontier: inout ExecutionFrontier,
+    at now: Micros
+  ) {
     let replica = host.replica
     let members = replica.currentMembers
     let senders = host.engine.statistics.senders
+    let peers = replica.peerStandings.filter { status.connected.contains($0.peer) }
+    var executed = [replica.id: replica.executed]
+    for peer in peers { executed[peer.peer] = peer.executed }
+    frontier.record(executed, among: members, at: now)
+
     var reports: [ReplicaID: Report] = [:]
-    for (peer, standing, unheard) in replica.peerStandings where status.connected.contains(peer) {
-      reports[peer] = Report(
-        Standing(standing), unheard: unheard,
-        clockOffset: senders[.replica(peer)]?.clockOffset ?? .zero)
+    for peer in peers {
+      reports[peer.peer] = Report(
+        Standing(peer.standing), unheard: peer.unheard,
+        clockOffset: senders[.replica(peer.peer)]?.clockOffset ?? .zero,
+        lag: frontier.lag(after: peer.executed, at: peer.at))
     }
     let own: Standing =
       status.votes
@@ -20,7 +29,8 @@ extension NetworkHealth {
       $0 != replica.id && !status.connected.contains($0)
     }
     reports[replica.id] = Report(
-      own, unheard: unconnected + replica.unheardMembers, clockOffset: .zero)
+      own, unheard: unconnected + replica.unheardMembers, clockOffset: .zero,
+      lag: frontier.lag(after: replica.executed, at: now))
 
     // A member whose key was replaced is trusted again.
     let convicted = replica.gatheredEvidence.filter { proof in

@@ -14,6 +14,7 @@ extension NodeStatus {
       "unheard": .list(unheard) { .count($0.rawValue) },
       "convicted": .list(health?.convicted ?? []) { .count($0.rawValue) },
       "clockOffsetMillis": .number(clockOffset / .milliseconds(1)),
+      "lagMillis": .unsigned((replica.flatMap { health?.lag(of: $0) } ?? 0).rawValue / 1_000),
       "follows": .bool(isFollower), "source": .optional(source) { .count($0.rawValue) },
       "waitingRequests": .count(waitingRequests), "votes": .bool(votes),
       "migration": .optional(migration, JSON.count),

@@ -50,6 +50,7 @@ final class ReplicaLoop {
   private var admission: Admission
   /// The time from which the health of the network is calculated again.
   private var healthDue: Micros = 0
+  private var frontier = ExecutionFrontier()
   /// The block of the certified state that readers can get.
   private var certified: SequenceNumber?
 
@@ -257,7 +258,8 @@ final class ReplicaLoop {
     guard now >= healthDue else { return }
     healthDue = now + .milliseconds(100)
     let before = published.status
-    let health = before.isFollower ? nil : NetworkHealth(seenBy: host, with: before)
+    let health =
+      before.isFollower ? nil : NetworkHealth(seenBy: host, with: before, &frontier, at: now)
     let source = before.isFollower ? host.replica.activeSource : nil
     published.update { status in
       status.health = health

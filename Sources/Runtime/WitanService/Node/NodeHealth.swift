@@ -81,7 +81,7 @@ struct NodeHealth: Sendable {
     if status.isDiskHanging { return "the disk doesn't complete a write" }
     if !status.hasSeat { return "the replica isn't a voting member, or has another key" }
     return missingState ?? inspection.split?.description ?? wrongClock(of: status.replica)
-      ?? missingQuorum ?? stall
+      ?? ownLag ?? missingQuorum ?? stall
   }
 
   var alerts: [Alert] {
@@ -94,8 +94,11 @@ struct NodeHealth: Sendable {
         problem: missingQuorum),
       Alert(
         name: "no_tolerance",
-        rule: "A member doesn't vote, and the next failure may stop the network.",
+        rule: "A member has failed, and the next failure may stop the network.",
         problem: toleratedFailures == 0 ? absence : nil),
+      Alert(
+        name: "slow_member", rule: "A member's execution is two seconds behind that of the others.",
+        problem: lags),
       Alert(
         name: "split_state", rule: "The members' states differ, and no quorum has the same one.",
         problem: inspection.split?.description),
@@ -131,6 +134,15 @@ struct NodeHealth: Sendable {
 
   private var stuck: String? {
     status.stuckBlock.map { "the application is stuck in block \($0); the log names the command" }
+  }
+
+  private var lags: String? {
+    guard let lags = status.health?.lags, !lags.isEmpty else { return nil }
+    return lags.prefix(16).joined(separator: "; ")
+  }
+
+  private var ownLag: String? {
+    status.replica.flatMap { standing(of: $0) == .behind ? status.health?.problem(of: $0) : nil }
   }
 
   private var missingState: String? {

@@ -53,7 +53,7 @@ extension NodeService {
       "votes": .flag, "executedRequests": .count, "fetchedBytes": .count, "viewChanges": .count,
       "migration": .optional(.count), "solverProblem": .optional(.text), "journalWrites": .count,
       "stuckBlock": .optional(.count), "unheard": [.count],
-      "convicted": [.count], "clockOffsetMillis": .number, "follows": .flag,
+      "convicted": [.count], "clockOffsetMillis": .number, "lagMillis": .count, "follows": .flag,
       "source": .optional(.count), "alarmProblem": .optional(.text),
     ]
     return RPCMethod(

@@ -179,6 +179,13 @@ public final class NodeService<App: ReplicatedApplication>: Sendable {
     ) { family in
       if let count = health.toleratedFailures { family.sample(UInt64(count)) }
     }
+    page.gauge("witan_member_lag_seconds", "The time by which a member's execution is behind.") {
+      family in
+      for member in health.inspection.members.members {
+        guard let lag = health.status.health?.lag(of: member.id) else { continue }
+        family.sample(lag.inSeconds, [("member", "\(member.id)")])
+      }
+    }
     if let disk = health.disk {
       page.gauge("witan_disk_free_bytes", "Free space for the data folder.") {
         $0.sample(disk.free)
