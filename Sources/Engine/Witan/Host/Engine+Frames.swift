@@ -71,7 +71,14 @@ extension Engine {
     switch message {
     case .prePrepare, .compactPrePrepare, .prepare, .commit, .checkpoint:
       statistics[member].lastVote = now.timeOfDay
-    case .status(let status): statistics[member].clockOffset = status.body.time - now.timeOfDay
+    case .status(let status):
+      let probe = status.body.probe
+      guard probe.isAnswer, probe.nonce == replica.rounds.nonce else { return }
+      // The member read its clock at some moment of the round trip. Only what the delay can't explain
+      // counts, or a pause or a backlog would look like a wrong clock.
+      let least = status.body.time - now.timeOfDay
+      let most = least + Duration(now.uptime - probe.sentAt)
+      statistics[member].clockOffset = max(least, min(most, .zero))
     default: break
     }
   }

@@ -8,7 +8,7 @@ package struct SenderTraffic: Hashable, Sendable {
   package internal(set) var cost: UInt64 = 0
   /// This host's time of day when a member's latest proposal or vote arrived.
   package internal(set) var lastVote: Timestamp?
-  /// The amount by which a member says that its clock is ahead, less the latency of its message.
+  /// The amount by which a member's clock is at least ahead, or behind if it is negative.
   package internal(set) var clockOffset: Duration?
   fileprivate var lastFrame: Micros = 0
 }

@@ -89,11 +89,17 @@ struct InboxTests {
     #expect(receive([frames[1].dropLast()]).invalidBytes > 0)
   }
 
-  @Test mutating func `a member's statistics have its last vote and its clock`() {
+  /// The answer to a probe takes five seconds, which may explain a clock that seems to be behind.
+  @Test(arguments: [(7, 7), (0, 0), (-4, 0), (-7, -2)])
+  mutating func `a member's statistics have its last vote and its clock`(seen: Int, offset: Int) {
+    let probe = Probe(nonce: cluster[0].rounds.nonce, sentAt: cluster.now, isAnswer: true)
+    cluster.now = cluster.now + .seconds(5)
+    cluster.clockOffset = .seconds(60)
     let body = StatusBody(
-      isChangingView: false, stable: 0, held: 0, time: cluster.moment.timeOfDay + .seconds(7))
+      isChangingView: false, stable: 0, held: 0, probe: probe,
+      time: Timestamp(cluster.now + .seconds(UInt64(60 + seen))))
     let messages = [cluster.prepare(block, by: 3), .status(cluster.seal(.status, body, by: 3))]
     let traffic = receive(messages.map(\.encoded))
-    #expect(traffic.lastVote == cluster.moment.timeOfDay && traffic.clockOffset == .seconds(7))
+    #expect(traffic.lastVote == cluster.moment.timeOfDay && traffic.clockOffset == .seconds(offset))
   }
 }
