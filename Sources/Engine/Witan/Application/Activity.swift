@@ -1,4 +1,4 @@
-/// What an application is executing. No budget covers pure computation, so a node needs this to
+/// What an application is executing. No budget ends a loop that spends nothing, so a node needs this to
 /// name a command that hangs or traps.
 package struct Activity: Sendable, CustomStringConvertible {
   /// Receives each activity when it begins, and nil when the block ends.

@@ -3,39 +3,41 @@ import Synchronization
 import Witan
 
 /// Names the block, the sender and the command when an application hangs or traps. Budgets count
-/// only rows and bytes, so they can't prevent either.
+/// only what the application declares, so they can't prevent either.
 final class ExecutionWatch: Sendable {
   static let period = Micros.seconds(1)
   static let remedy =
     "correct the application so that this command ends, and start all nodes with it"
-  /// The number of looks after which a block is stuck. Unlike the time, it doesn't grow while the
+  /// The number of looks after which a command is stuck. Unlike the time, it doesn't grow while the
   /// process is suspended.
   private static let patience = 5
 
-  /// Nil between blocks.
-  private let present = Mutex<Activity?>(nil)
+  /// The activity, which is nil between blocks, and the number of looks that have found it.
+  private let present = Mutex<(activity: Activity?, looks: Int)>((nil, 0))
   private let log: LogFunction
-  /// The block of the last look, and the number of successive looks that found it.
-  private let latest = Mutex<(block: SequenceNumber?, looks: Int)>((nil, 0))
+  /// The result of the last look.
+  private let stuck = Mutex<SequenceNumber?>(nil)
 
   init(log: @escaping LogFunction) { self.log = log }
 
-  func observe(_ activity: Activity?) { present.withLock { $0 = activity } }
+  func observe(_ activity: Activity?) { present.withLock { $0 = (activity, 0) } }
 
   /// Returns the block in which the application is stuck, or nil. Call it once in each period.
+  ///
+  /// A block with many commands may take long, but it isn't stuck while one follows the other.
   func look() -> SequenceNumber? {
-    let activity = present.withLock { $0 }
-    let (before, looks) = latest.withLock { latest in
-      let before = latest
-      latest = (activity?.block, activity?.block == before.block ? before.looks + 1 : 1)
-      return (before, latest.looks)
+    let (activity, looks) = present.withLock { present in
+      present.looks += 1
+      return present
     }
-    if let block = before.block, before.looks >= Self.patience, block != activity?.block {
-      log(.notice, "the application has finished block \(block)")
+    let block = looks >= Self.patience ? activity?.block : nil
+    if let before = stuck.withLock({ exchange(&$0, with: block) }), before != block {
+      log(.notice, "the application has continued in block \(before)")
     }
-    guard let activity, looks >= Self.patience else { return nil }
-    if looks == Self.patience { log(.critical, "the application is stuck in \(activity)") }
-    return activity.block
+    if let activity, looks == Self.patience {
+      log(.critical, "the application is stuck in \(activity)")
+    }
+    return block
   }
 
   /// The process still ends as it would without this. The watch must outlive the thread's
@@ -48,7 +50,7 @@ final class ExecutionWatch: Sendable {
   }
 
   private func reportTrap() {
-    guard let activity = present.withLock({ $0 }) else { return }
+    guard let activity = present.withLock({ $0.activity }) else { return }
     log(.critical, "the application has trapped in \(activity)")
   }
 }

@@ -29,7 +29,7 @@ public struct NodeStatus: Sendable {
   public internal(set) var lacksState = false
   /// The revision to which the node is migrating its state. It does nothing else meanwhile.
   public internal(set) var migration: Int?
-  /// The block that the application has been executing for about five seconds or more. The log
+  /// The block in which one command or alarm has been running for about five seconds or more. The log
   /// names the command.
   public internal(set) var stuckBlock: SequenceNumber?
   /// Whether the members' states differ, and no quorum has the same one.

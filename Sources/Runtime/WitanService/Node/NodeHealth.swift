@@ -110,7 +110,7 @@ struct NodeHealth: Sendable {
         name: "failed_alarm", rule: "An alarm has failed, and waits for another attempt.",
         problem: status.alarmProblem),
       Alert(
-        name: "stuck_application", rule: "The execution of a block has taken five seconds.",
+        name: "stuck_application", rule: "A single command or alarm has taken five seconds.",
         problem: stuck),
       Alert(
         name: "wrong_clock",

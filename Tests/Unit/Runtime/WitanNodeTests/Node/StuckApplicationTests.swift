@@ -1,10 +1,11 @@
 import Foundation
 import Synchronization
 import Testing
-import Witan
-import WitanNode
 import WitanTestSupport
 import WitanText
+
+@testable import Witan
+@testable import WitanNode
 
 /// Has commands that no budget stops.
 private struct Lift: ReplicatedApplication {
@@ -66,5 +67,14 @@ struct StuckApplicationTests {
     }
     let text = String(decoding: result?.standardErrorContent ?? [], as: UTF8.self)
     #expect(text.contains(/has trapped in block 1, sender \w{64}: crash\(floor: 3\)/), "\(text)")
+  }
+
+  @Test func `a long block isn't stuck while its commands end`() {
+    let watch = ExecutionWatch { _, _ in }
+    for _ in 0..<20 {
+      watch.observe(Activity(block: 1))
+      #expect(watch.look() == nil)
+    }
+    #expect((0..<4).map { _ in watch.look() } == [nil, nil, nil, 1])
   }
 }
