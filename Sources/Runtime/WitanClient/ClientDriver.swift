@@ -110,6 +110,19 @@ final class ClientDriver: @unchecked Sendable {
     }
   }
 
+  /// A command that was signed earlier may have run in the former network, so it stays unknown.
+  func endCallsToOtherNetwork() {
+    for tag in engine.tags.reversed() { engine.handle(.cancel(tag: tag), at: SystemClock.now) }
+    while let action = engine.next() {
+      switch action {
+      case .finished(let tag, .failure(let failure)) where failure.effect == .willNeverRun:
+        perform(.finished(tag: tag, .failure(.notSent(.otherNetwork))))
+      default: perform(action)
+      }
+    }
+    performActions()
+  }
+
   private func perform(_ action: ClientEngine.Action) {
     switch action {
     case .broadcast(let call, let excepted):

@@ -37,6 +37,11 @@ final class ClientLink: @unchecked Sendable {
   /// The number of signatures that each replica may still have checked. A correct one needs about
   /// two for each call.
   private var credit: [ReplicaID: Int] = [:]
+  /// The replicas whose addresses were given, those with a connection, and those at whose address
+  /// another network has answered.
+  private let peers: Set<ReplicaID>
+  private var connected: Set<ReplicaID> = []
+  private var foreign: Set<ReplicaID> = []
 
   /// A question that goes to all replicas.
   private struct Inquiry {
@@ -53,6 +58,7 @@ final class ClientLink: @unchecked Sendable {
     self.light = light
     self.log = log
     self.carrier = carrier
+    self.peers = Set(peers.keys)
     loop = try EventLoop()
     connections = Connections(on: loop)
     replicas = MemberConnections(
@@ -75,13 +81,17 @@ final class ClientLink: @unchecked Sendable {
     replicas.isNeeded = { [unowned self] in
       !inquiries.isEmpty || !relays.isEmpty || drivers.values.contains(where: \.hasCalls)
     }
+    replicas.foundOtherNetwork = { [unowned self] in recordOtherNetwork(at: $0) }
     replicas.start { [unowned self] event in
       switch event {
       case .frame(let frame, .replica(let id)):
         receive(frame, from: id, provedKey: replicas.provedKey(of: id))
       case .disconnected(let id, _):
+        connected.remove(id)
         for driver in drivers.values { driver.handle(.disconnected(id)) }
       case .connected(let id):
+        connected.insert(id)
+        foreign = []
         for relay in relays.values { replicas.send(relay.frame, to: id, .client) }
         // Otherwise the calls would wait for their next retransmission.
         for (key, frames) in unsent.removeValue(forKey: id) ?? [:] {
@@ -95,6 +105,18 @@ final class ClientLink: @unchecked Sendable {
     loop.run()
     replicas.stop()
     connections.closeAll()
+  }
+
+  /// Ends all calls if the network of this genesis is gone, as after a recovery. One faulty member
+  /// must not be able to cause that, so it takes all given addresses, or more than f voting power.
+  private func recordOtherNetwork(at replica: ReplicaID) {
+    foreign.insert(replica)
+    guard connected.isEmpty,
+      foreign.isSuperset(of: peers) || members.quorum.includesCorrect(members.power(of: foreign))
+    else { return }
+    foreign = []
+    log(.error, "\(ClientFailure.Objection.otherNetwork)")
+    for driver in drivers.values { driver.endCallsToOtherNetwork() }
   }
 
   func remove(_ client: PublicKey) {

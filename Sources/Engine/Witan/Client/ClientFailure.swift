@@ -84,6 +84,8 @@ extension ClientFailure {
     case exhausted
     /// The session's latest news of the members is older than the trusting period.
     case expired
+    /// The nodes at the members' addresses have another genesis.
+    case otherNetwork
 
     public var description: String {
       switch self {
@@ -94,6 +96,9 @@ extension ClientFailure {
       case .expired:
         "the latest trusted state is older than the trusting period; start another session"
           + " from a recent checkpoint of a trusted source"
+      case .otherNetwork:
+        "the nodes belong to a network with another genesis, as after a recovery; get their present"
+          + " genesis from an operator that you trust"
       case .exhausted: "all request numbers are used; continue with another key"
       }
     }

@@ -42,6 +42,8 @@ package final class MemberConnections {
   /// Whether a lost connection is replaced. Idle clients would otherwise evict each other from a
   /// full node without end.
   package var isNeeded: () -> Bool = { true }
+  /// Called after each attempt that has found a node of another network at a replica's address.
+  package var foundOtherNetwork: ((ReplicaID) -> Void)?
   /// Whether this node has sources. It then dials members only while it is one of them.
   package var follows = false
   /// The addresses from before a restart, as an answer. Some may be those of members that the node
@@ -245,6 +247,7 @@ package final class MemberConnections {
     } _: { [unowned self] connection, event in
       // Also if the attempt failed: the member may be flooded, and have to dial this side.
       if case .closed = event { record(connection.origin, of: id) }
+      if case .closed(.otherNetwork) = event { foundOtherNetwork?(id) }
       handle(connection, event, dialled: id)
     } unreachable: { [unowned self] address, reason in
       if purpose != .bulk { deliver?(.unreachable(id, at: address, reason: reason.description)) }

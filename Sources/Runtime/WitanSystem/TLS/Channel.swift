@@ -135,6 +135,8 @@ package final class Channel {
     switch SSL_get_error(session, result) {
     case SSL_ERROR_WANT_READ, SSL_ERROR_WANT_WRITE: return
     case SSL_ERROR_ZERO_RETURN: throw ConnectionFailure("the other side ended it")
+    case _ where TLSContext.lastReason == SSL_R_TLSV1_ALERT_NO_APPLICATION_PROTOCOL:
+      throw .otherNetwork
     default: throw ConnectionFailure("TLS failed: \(TLSContext.lastError)")
     }
   }

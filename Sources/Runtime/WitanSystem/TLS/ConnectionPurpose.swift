@@ -29,6 +29,9 @@ package enum ConnectionPurpose: String, CaseIterable, Sendable {
 
 /// The reason why a connection ended.
 package struct ConnectionFailure: Error, Hashable, Sendable, CustomStringConvertible {
+  /// The other side has refused the name of the protocol, which contains the network's digest.
+  package static let otherNetwork = Self("it belongs to a network with another genesis")
+
   package let description: String
 
   package init(_ description: String) { self.description = description }

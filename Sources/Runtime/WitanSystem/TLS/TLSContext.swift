@@ -77,6 +77,8 @@ package final class TLSContext: @unchecked Sendable {
   }
 
   /// The text of OpenSSL's last error on this thread.
+  static var lastReason: Int32 { ERR_GET_REASON(ERR_peek_last_error()) }
+
   static var lastError: String {
     let code = ERR_peek_last_error()
     return ERR_reason_error_string(code).map { String(cString: $0) } ?? "unknown error"
