@@ -28,4 +28,15 @@ import WitanTestSupport
       await #expect(throws: ClientFailure.notSent(.abandoned)) { try await client.submit([1]) }
     }
   }
+
+  @Test func `a client reports the calls that wait, until they end`() async throws {
+    let client = try NodeFixture(1).client()
+    let calls = (0..<3).map { _ in Task { try await client.submit([1]) } }
+    while client.backlog.calls < 3 { try await Task.sleep(for: .milliseconds(10)) }
+    try await Task.sleep(for: .milliseconds(200))
+    #expect(client.backlog.calls == 3 && client.backlog.longestWait >= .milliseconds(200))
+    for call in calls { call.cancel() }
+    for call in calls { _ = await call.result }
+    #expect(client.backlog == (0, .zero))
+  }
 }

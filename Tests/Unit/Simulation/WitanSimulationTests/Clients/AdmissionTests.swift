@@ -94,4 +94,25 @@ struct AdmissionTests {
     network.cluster.run(for: .seconds(1))
     #expect(network.cluster.governance.isRestricted)
   }
+
+  @Test func `a batch of slow commands doesn't hold up a light client`() throws {
+    var network = try LoadedNetwork(capacity: 500, seed: 1)
+    network.timeout = .seconds(60)
+    _ = try network.offer(1, seconds: 3)
+    try network.beginBatch(of: 4_000)
+    let period = try network.offer(0, seconds: 12)
+    #expect(period.heavy.successes >= 4_000 && period.light.failures == 0, "\(period)")
+    #expect(period.light.latencies.max() ?? 0 < .seconds(2), "\(period)")
+  }
+
+  @Test func `keys that only have to wait don't each ask about epochs`() throws {
+    var network = try LoadedNetwork(capacity: 2_000, keys: 64, seed: 1)
+    network.timeout = .seconds(60)
+    network.cluster.watch.insert(.messages)
+    network.cluster.plan([Fault(.pause(NodeSet(0..<4)), from: 0, until: .seconds(20))])
+    try network.beginBatch(of: 64)
+    let period = try network.offer(0, seconds: 25, withLightClient: false)
+    #expect(
+      period.heavy.successes == 64 && (1...16).contains(network.queries), "\(network.queries)")
+  }
 }

@@ -28,6 +28,8 @@ struct LoadedNetwork {
   var valueBytes = 8
   var lightValue: [UInt8] = [2]
   private(set) var suspicions = 0
+  /// Counted only if the cluster watches messages.
+  private(set) var queries = 0
   /// The size of all different requests that clients have sent.
   private(set) var payload = 0
   private var sent: Set<Digest> = []
@@ -91,6 +93,11 @@ struct LoadedNetwork {
     return period
   }
 
+  /// Begins writes all at once, with the keys of the first address in turn.
+  mutating func beginBatch(of count: Int) throws {
+    for index in 0..<count { try write(.put(key: [1], value: [1]), as: index % keys) }
+  }
+
   private mutating func callLightly(_ kind: Int) throws {
     switch kind {
     case 0: try write(.put(key: [2], value: lightValue), as: lightClient)
@@ -112,6 +119,7 @@ struct LoadedNetwork {
   private mutating func record(_ observation: Observation, in period: inout Period) {
     switch observation.event {
     case .report(.suspected): suspicions += 1
+    case .queried: queries += 1
     case .asked(let request) where sent.insert(request.digest).inserted:
       payload += request.footprint
     case .finished(let call):
