@@ -63,6 +63,29 @@ struct WorkCostTests {
     for (command, price) in prices { #expect(try cost(of: command).units == price, "\(command)") }
   }
 
+  @Test func `a request's claims are built only up to the first beyond the budget`() throws {
+    struct Riddle: Provable {
+      let digest = Digest.zero
+      let title = "riddle"
+      let budget: UInt32 = 4_000_000
+      func judgeInThisProcess() -> Ruling { Ruling(.proved) }
+    }
+    struct Sphinx: ProofPolicy {
+      static let settings = Settings(name: "sphinx")
+      func apply(_ number: Int, in tx: inout Transaction) -> Done { Done() }
+      func claims(for number: Int) -> [Riddle] {
+        #expect(number <= 3)
+        return [Riddle()]
+      }
+    }
+    let request = Request(
+      client: PublicKey(), number: 1, expiry: 1, operations: try (1...9).map(CBOR.encode),
+      signature: Signature())
+    let finding = Sphinx().requirement(for: request, under: Parameters())?.finding(under: Rulings())
+    if case .refused(_, isFinal: false)? = finding { return }
+    Issue.record("the request isn't refused")
+  }
+
   @Test func `items are counted without keys and bytes, and in any input`() {
     property { draw in
       let bytes = try draw(.arrays(of: .integers(in: UInt8.min ... .max)))
