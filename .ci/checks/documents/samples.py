@@ -23,6 +23,7 @@ GIVEN = {
     "scenario": "Scenario", "log": "EventLog", "events": "[WitanEvents.Event]",
     "node@Gateway": "WitanNode.Node<Shop>", "run@EventWriter": "RollupRun", "key@StateMap": "[UInt8]", "key@Ledger": "PublicKey",
     "from@Dice": "UInt64", "to@Dice": "UInt64", "message@Dice": "UInt64",
+    "tx@Applications": "Bank.Transaction", "rule@Applications": "String",
     "admin@Sandbox": "TestClient", "ada@Sandbox": "TestClient", "admin@Attacks": "TestClient", "ada@Attacks": "TestClient",
 }
 MODULES = """Foundation WitanFuzzTargets Testing WitanEventFiles WitanEvents WitanLedger WitanLedgerNode WitanGossip WitanNodeProofs

@@ -1,0 +1,135 @@
+import Testing
+import Witan
+import WitanDraw
+import WitanSimulation
+import WitanTesting
+
+/// The bound of `Documentation/Operate/Threats.md`, "How long a call can take", taken literally.
+extension LivenessTests {
+  @Test(.cases(40)) func `an honest call succeeds within the bound, while faulty members attack`() {
+    property { draw in
+      let attack = Attack(&draw)
+      draw.record(attack.scenario.description)
+      let calls = try attack.run()
+      let judged = calls.filter { $0.timeout >= attack.bound }
+      for call in judged where !call.hasSucceeded || call.time > attack.bound {
+        Issue.record("the bound is \(attack.bound), but \(call)")
+        break
+      }
+      let longest = judged.map(\.time).max() ?? 0
+      draw.cover(atLeast: 0.7, "a time-out allowed for the bound", when: !judged.isEmpty)
+      draw.cover(
+        atLeast: 0.3, "a call took longer than a turn",
+        when: longest > attack.scenario.viewTimeout * 4)
+    }
+  }
+}
+
+/// Faulty members that attack for some rounds of all leaders, and clients that call meanwhile.
+private struct Attack {
+  struct Call: CustomStringConvertible {
+    let client: Int
+    let began: Micros
+    let timeout: Micros
+    var time: Micros = 0
+    var failure: ClientFailure?
+
+    var hasSucceeded: Bool { failure == nil }
+    var description: String {
+      "the call of client \(client) at \(began) took \(time): \(failure.map { "\($0)" } ?? "it ran")"
+    }
+  }
+
+  /// What faulty members do besides sending expensive requests.
+  private static let sideLines = ["withheld-votes", "slow-leader", "hoarder"]
+
+  private(set) var scenario = Scenario()
+  private let faulty: NodeSet
+  /// The time that the slowest correct member needs for the slowest block.
+  private var slowestBlock: Micros = 0
+  private let areEquallyFast: Bool
+
+  init(_ draw: inout Draw) {
+    scenario.seed = 1 + draw.choice(upTo: 999_999)
+    scenario.replicas = draw.pick([4, 4, 4, 4, 4, 5, 7]) ?? 4
+    scenario.clients = draw.integer(in: 1...3)
+    scenario.viewTimeout = .milliseconds(draw.pick([2_000, 1_000, 500]) ?? 2_000)
+    scenario.quality.latency = .uniform(low: 500, high: draw.integer(in: 1_000...10_000))
+    scenario.checkpoint = draw.pick([64, 64, 16]) ?? 64
+    scenario.window = 2 * scenario.checkpoint
+    scenario.delivery = draw.chance(0.2) ? .inbox : .direct
+    if draw.chance(0.3) { scenario.certificationDelay = 0 }
+
+    let count = draw.integer(in: 1...(scenario.replicas - 1) / 3)
+    faulty = NodeSet(draw.shuffled(Array(0..<scenario.replicas)).prefix(count))
+    areEquallyFast = draw.chance(0.6)
+
+    // A block can cost its own budget, which is twice a request's, and one more request. It takes up
+    // to half of the view time-out, but not so long that no call's time-out would allow for the bound.
+    let budget: UInt64 = draw.integer(in: 5...13)
+    scenario.budget = budget
+    var unit = scenario.viewTimeout / (3 * budget * (draw.pick([2, 3, 5, 10, 30, 500]) ?? 2))
+    slowestBlock = unit * (3 * budget)
+    while bound > .seconds(60) {
+      unit = unit * 3 / 4
+      slowestBlock = unit * (3 * budget)
+    }
+    scenario.unitTimes = (0..<scenario.replicas).map { [areEquallyFast] _ in
+      areEquallyFast ? unit : unit * (draw.pick([100, 90, 50, 20]) ?? 100) / 100
+    }
+
+    var names =
+      draw.pick([["slow-blocks"], ["request-copier"], ["request-copier", "slow-blocks"]]) ?? []
+    if draw.chance(0.4), let name = draw.pick(Self.sideLines) { names.append(name) }
+    scenario.adversaries = names.map { [faulty] in AdversaryRole($0, machines: faulty) }
+    // A client then needs the reply of each correct member, also of the slowest.
+    if draw.chance(0.5) {
+      scenario.adversaries.append(AdversaryRole(.omit([.reply]), machines: faulty))
+    }
+  }
+
+  /// The formula of the guide.
+  var bound: Micros {
+    let senders = UInt64(8 + scenario.replicas)
+    let lag = areEquallyFast ? 0 : 2 * scenario.window
+    return scenario.viewTimeout * UInt64(6 * faulty.count + 1) + slowestBlock * (32 + senders + lag)
+  }
+
+  /// Each client has one call at a time, with a pause after it. Returns all calls, once they have
+  /// ended. The attack never does.
+  func run() throws -> [Call] {
+    var cluster = try Cluster(scenario.configuration)
+    // The faulty members are nearer to the clients than the correct ones, and hear each request first.
+    let clients = NodeSet(scenario.replicas..<scenario.replicas + scenario.clients)
+    let correct = NodeSet((0..<scenario.replicas).filter { !faulty.contains($0) })
+    cluster.plan([Fault(.link(from: clients, to: correct, .init(latency: .fixed(12_000))), from: 0)]
+    )
+
+    var draw = Draw(seed: scenario.seed)
+    var calls: [Call] = []
+    var nextCalls = [Micros?](repeating: 0, count: scenario.clients)
+    let end = scenario.viewTimeout * UInt64(4 * scenario.replicas) + bound / 2
+    while cluster.now < end || nextCalls.contains(nil) {
+      for (client, due) in nextCalls.enumerated() where cluster.now < end {
+        guard let due, due <= cluster.now else { continue }
+        let timeout = Micros.seconds(draw.chance(0.5) ? 60 : draw.integer(in: 5...60))
+        let write = KeyValueStore.Command.put(key: [UInt8(client)], value: [1])
+        cluster.ask(
+          client, .call(try .submit([write]), tag: UInt64(calls.count), timeout: Duration(timeout)))
+        calls.append(Call(client: client, began: cluster.now, timeout: timeout))
+        nextCalls[client] = nil
+      }
+      cluster.run(for: .milliseconds(50))
+      for observation in cluster.takeObservations() {
+        guard case .finished(let finished) = observation.event else { continue }
+        calls[Int(finished.tag)].time = finished.time - calls[Int(finished.tag)].began
+        if case .failure(let failure) = finished.result {
+          calls[Int(finished.tag)].failure = failure
+        }
+        nextCalls[finished.client] =
+          cluster.now + Micros(draw.choice(upTo: scenario.viewTimeout.rawValue))
+      }
+    }
+    return calls
+  }
+}
