@@ -4,6 +4,9 @@
 /// cost of their items (self-clocked fair queueing, Golestani '94). So a cheap item overtakes the
 /// backlog of another sender, and a sender that is alone gets everything. If the queue exceeds its
 /// room, the sender that holds most gives way.
+///
+/// Costs are only estimates, which a hostile sender can mislead. So a new lane also has a deadline: it
+/// is served once as many items have left the queue as there were lanes before it.
 package struct FairQueue<Key: Hashable & Sendable, Item: Sendable>: Sendable {
   /// Identifies an item while it is in the queue.
   package struct Ticket: Sendable {
@@ -30,6 +33,8 @@ package struct FairQueue<Key: Hashable & Sendable, Item: Sendable>: Sendable {
     var due: Due
     /// The part of its first item's cost for which the next one waits.
     var debt: Int
+    /// The number of the item with which it began. Nil once it has been served.
+    var beganWith: Int?
 
     mutating func remove(_ number: Int) -> Entry? {
       let index = entries.firstIndex(sortedBy: { $0.number >= number })
@@ -52,6 +57,8 @@ package struct FairQueue<Key: Hashable & Sendable, Item: Sendable>: Sendable {
   private var order: [(due: Due, key: Key)] = []
   /// The service that a lane has had if it was never empty.
   private var service = 0
+  /// The lanes that haven't been served yet, oldest first, with their deadlines in `departures`.
+  private var newLanes: [(number: Int, key: Key, deadline: Int)] = []
   private var lastNumber = 0
   package private(set) var count = 0
   package private(set) var size = 0
@@ -60,8 +67,16 @@ package struct FairQueue<Key: Hashable & Sendable, Item: Sendable>: Sendable {
 
   package var isEmpty: Bool { count == 0 }
 
+  /// The number of items that have left, whether they were served here or not. A backup's queue loses
+  /// those that the leader has proposed, and its deadlines must pass meanwhile.
+  private var departures: Int { lastNumber - count }
+
+  private var overdueLane: Key? {
+    newLanes.first.flatMap { $0.deadline <= departures ? $0.key : nil }
+  }
+
   /// The item that `next()` would return.
-  package var first: Item? { order.first.flatMap { oldest(of: $0.key) } }
+  package var first: Item? { (overdueLane ?? order.first?.key).flatMap { oldest(of: $0) } }
 
   package func oldest(of key: Key) -> Item? { lanes[key]?.entries.first?.item }
 
@@ -84,10 +99,12 @@ package struct FairQueue<Key: Hashable & Sendable, Item: Sendable>: Sendable {
       lanes.values[index].count += 1
       lanes.values[index].size += size
     } else {
-      // Costs are estimates, so a new lane waits for at most one item of each other lane.
+      newLanes.append((lastNumber, key, deadline: departures + order.count))
+      // A new lane never begins behind all others. Its next item makes up for that.
       let due = (service: min(service + cost, order.last?.due.service ?? .max), number: lastNumber)
       let debt = min(cost, service + cost - due.service)
-      lanes[key] = Lane(entries: [entry], count: 1, size: size, due: due, debt: debt)
+      lanes[key] = Lane(
+        entries: [entry], count: 1, size: size, due: due, debt: debt, beganWith: lastNumber)
       order.insert((due, key), at: place(of: due))
     }
     return Ticket(key: key, number: lastNumber)
@@ -95,15 +112,27 @@ package struct FairQueue<Key: Hashable & Sendable, Item: Sendable>: Sendable {
 
   /// Removes the next item. A lane whose first item isn't ready keeps its place.
   package mutating func next(where isReady: (Key, Item) -> Bool = { _, _ in true }) -> Item? {
+    if let key = overdueLane, let item = serve(key, isInTurn: false, if: isReady) { return item }
     for index in order.indices {
-      let (due, key) = order[index]
-      guard let entry = lanes[key]?.entries.first, let item = entry.item, isReady(key, item) else {
-        continue
-      }
-      service = max(service, due.service)
-      return remove(Ticket(key: key, number: entry.number), isServed: true)
+      if let item = serve(order[index].key, isInTurn: true, if: isReady) { return item }
     }
     return nil
+  }
+
+  private mutating func serve(_ key: Key, isInTurn: Bool, if isReady: (Key, Item) -> Bool) -> Item?
+  {
+    guard let index = lanes.index(forKey: key), let entry = lanes.values[index].entries.first,
+      let item = entry.item, isReady(key, item)
+    else { return nil }
+    let due = lanes.values[index].due.service
+    if isInTurn { service = max(service, due) }
+    endDeadline(ofLaneAt: index)
+    return remove(Ticket(key: key, number: entry.number), servedAt: max(service, due))
+  }
+
+  private mutating func endDeadline(ofLaneAt index: [Key: Lane].Index) {
+    guard let number = lanes.values[index].beganWith.take() else { return }
+    newLanes.remove(at: newLanes.firstIndex(sortedBy: { $0.number >= number }))
   }
 
   /// Delays the waiting items of a sender by a cost that wasn't known in advance.
@@ -117,7 +146,7 @@ package struct FairQueue<Key: Hashable & Sendable, Item: Sendable>: Sendable {
 
   /// Returns nil if the item has already left.
   @discardableResult
-  package mutating func remove(_ ticket: Ticket) -> Item? { remove(ticket, isServed: false) }
+  package mutating func remove(_ ticket: Ticket) -> Item? { remove(ticket, servedAt: nil) }
 
   /// If the queue exceeds this room, removes an item of the sender that holds most. That is its
   /// latest one, unless the oldest is wanted.
@@ -133,7 +162,7 @@ package struct FairQueue<Key: Hashable & Sendable, Item: Sendable>: Sendable {
     return ticket.flatMap { remove($0) }
   }
 
-  private mutating func remove(_ ticket: Ticket, isServed: Bool) -> Item? {
+  private mutating func remove(_ ticket: Ticket, servedAt served: Int?) -> Item? {
     guard let index = lanes.index(forKey: ticket.key),
       let entry = lanes.values[index].remove(ticket.number)
     else { return nil }
@@ -141,13 +170,14 @@ package struct FairQueue<Key: Hashable & Sendable, Item: Sendable>: Sendable {
     size -= entry.size
     let due = lanes.values[index].due
     guard let first = lanes.values[index].entries.first else {
+      endDeadline(ofLaneAt: index)
       lanes.remove(at: index)
       order.remove(at: place(of: due))
       return entry.item
     }
     if entry.number == due.number {
       let debt = exchange(&lanes.values[index].debt, with: 0)
-      let start = debt + (isServed ? service : due.service - entry.cost)
+      let start = debt + (served ?? due.service - entry.cost)
       move(ticket.key, from: due, to: (start + first.cost, first.number))
     }
     return entry.item

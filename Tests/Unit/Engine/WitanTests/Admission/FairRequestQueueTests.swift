@@ -1,6 +1,7 @@
 import Testing
 import Witan
 import WitanCrypto
+import WitanPropertyKit
 
 /// The order in which the default application proposes requests.
 struct FairRequestQueueTests {
@@ -34,7 +35,7 @@ struct FairRequestQueueTests {
     for request in large { queue.append(request, from: .address(2)) }
     queue.append(request(3, 1), from: .address(3))
     queue.charge(1 << 20, to: .address(3))
-    let expected = [cheap[0], large[0]] + cheap[1...] + [large[1], request(3, 1)]
+    let expected = [cheap[0], large[0], request(3, 1)] + cheap[1...] + [large[1]]
     #expect(queue.next(count: 99, bytes: .max) == expected.map(\.digest))
   }
 
@@ -79,12 +80,40 @@ struct FairRequestQueueTests {
   @Test func `a sender can't escape its charges by sending one request at a time`() {
     var queue = FairRequestQueue()
     let honest = request(7, 1)
+    queue.append(request(8, 1), from: .address(1))
     queue.append(honest, from: .address(1))
+    _ = queue.next(count: 1, bytes: .max)
     queue.append(request(1, 1), from: .address(666))
     queue.charge(100, to: .address(1))
     #expect(queue.next(count: 1, bytes: .max) != [honest.digest])
     queue.charge(10_000, to: .address(666))
     queue.append(request(1, 2), from: .address(666))
     #expect(queue.next(count: 1, bytes: .max) == [honest.digest])
+  }
+
+  @Test func `a new lane waits for about one item of each other, whatever the costs and charges`() {
+    property { draw in
+      var queue = FairQueue<Int, Int>()
+      let others: Int = draw.integer(in: 1...5)
+      func cost(_ draw: inout Draw) -> Int { draw.pick([1, 200, 250_000, 10_000_000]) ?? 1 }
+      func interfere(_ draw: inout Draw) {
+        for sender in 1...others where draw.chance(0.7) {
+          queue.append(sender, of: sender, cost: cost(&draw))
+        }
+        if draw.chance(0.3) { queue.charge(cost(&draw), to: draw.integer(in: 0...others)) }
+      }
+      for _ in 0..<draw.integer(in: 0...10) {
+        interfere(&draw)
+        _ = queue.next()
+      }
+      queue.append(0, of: 0, cost: cost(&draw))
+      var waits = 0
+      while queue.next() != 0, waits <= 2 * others {
+        waits += 1
+        interfere(&draw)
+      }
+      // Older new lanes may become overdue at the same time, and go first.
+      #expect(waits < 2 * others)
+    }
   }
 }
