@@ -60,7 +60,9 @@ extension Engine {
   }
 
   private func reply(refusing request: Request, because refusal: Refusal) -> ReplyBody {
-    guard history.allowsRefusal(at: replica), refusal != .notServing else {
+    let mayAnswer =
+      request.number == 0 ? history.allowsProbe(at: replica) : history.allowsRefusal(at: replica)
+    guard mayAnswer, refusal != .notServing else {
       return sessions.reply(refusing: request, because: .notServing)
     }
     guard let last = history.doubtfulNumber(covering: request, after: replica.executed) else {

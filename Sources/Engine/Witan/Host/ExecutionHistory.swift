@@ -45,6 +45,13 @@ struct ExecutionHistory: Sendable {
     max(replica.executed, lastApplied) >= max(highest, replica.position.low)
   }
 
+  /// A replica that is only slow answers a probe, even from behind the stable checkpoint: it has
+  /// forgotten nothing that it has replied to. If a faulty member stays silent, no client could
+  /// otherwise begin a request for as long as this replica is behind.
+  func allowsProbe(at replica: Replica) -> Bool {
+    allowsRefusal(at: replica) || replica.executed >= highest && !replica.needsTransfer
+  }
+
   /// Nil unless this request, or a later one of its client, is in a doubtful block that the state
   /// lacks.
   func doubtfulNumber(covering request: Request, after executed: SequenceNumber) -> UInt64? {

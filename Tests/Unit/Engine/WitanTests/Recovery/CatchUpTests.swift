@@ -24,4 +24,20 @@ struct CatchUpTests {
     #expect(!cluster.executed(by: 3).contains(1))
     #expect(cluster.results(for: request, from: 3) == cluster.results(for: request, from: 0))
   }
+
+  @Test func `a slow member answers a probe from behind the stable checkpoint`() throws {
+    var cluster = try ManualCluster()
+    cluster.withhold(.execute, at: [3])
+    try cluster.execute(1...cluster[0].parameters.checkpointInterval)
+    // The new view tells it of the checkpoint.
+    for index in 0...3 { cluster.suspectLeader(at: index) }
+    cluster.run()
+    try #require(cluster[3].stableSequence > cluster[3].executed)
+    let probe = Request(
+      number: 0, expiry: 0, operations: [[1]], signer: cluster.client(),
+      chain: cluster.genesis.digest)
+    try cluster.submit(probe)
+    let outcomes = cluster.results(for: probe, from: 3)
+    #expect(outcomes.count == 1 && outcomes != [.refused(.notServing)])
+  }
 }
