@@ -47,7 +47,8 @@ private struct Attack {
   private let faulty: NodeSet
   /// The time that the slowest correct member needs for the slowest block.
   private var slowestBlock: Micros = 0
-  private let areEquallyFast: Bool
+  /// If so, a client needs the reply of each correct member, also of the slowest.
+  private let withholdsReplies: Bool
 
   init(_ draw: inout Draw) {
     scenario.seed = 1 + draw.choice(upTo: 999_999)
@@ -62,7 +63,7 @@ private struct Attack {
 
     let count = draw.integer(in: 1...(scenario.replicas - 1) / 3)
     faulty = NodeSet(draw.shuffled(Array(0..<scenario.replicas)).prefix(count))
-    areEquallyFast = draw.chance(0.6)
+    withholdsReplies = draw.chance(0.4)
 
     // A block can cost its own budget, which is twice a request's, and one more request. It takes up
     // to half of the view time-out, but not so long that no call's time-out would allow for the bound.
@@ -74,7 +75,8 @@ private struct Attack {
       unit = unit * 3 / 4
       slowestBlock = unit * (3 * budget)
     }
-    scenario.unitTimes = (0..<scenario.replicas).map { [areEquallyFast] _ in
+    let areEquallyFast = draw.chance(0.5)
+    scenario.unitTimes = (0..<scenario.replicas).map { _ in
       areEquallyFast ? unit : unit * (draw.pick([100, 90, 50, 20]) ?? 100) / 100
     }
 
@@ -82,16 +84,20 @@ private struct Attack {
       draw.pick([["slow-blocks"], ["request-copier"], ["request-copier", "slow-blocks"]]) ?? []
     if draw.chance(0.4), let name = draw.pick(Self.sideLines) { names.append(name) }
     scenario.adversaries = names.map { [faulty] in AdversaryRole($0, machines: faulty) }
-    // A client then needs the reply of each correct member, also of the slowest.
-    if draw.chance(0.5) {
-      scenario.adversaries.append(AdversaryRole(.omit([.reply]), machines: faulty))
+    guard withholdsReplies else { return }
+    scenario.adversaries.append(AdversaryRole(.omit([.reply]), machines: faulty))
+    // They can also push a member behind by leaving it out of their turns.
+    let correct = (0..<scenario.replicas).filter { [faulty] in !faulty.contains($0) }
+    if draw.chance(0.5), let victim = draw.pick(correct) {
+      let omission = Tactic.omit([.prePrepare, .commit, .decision])
+      scenario.adversaries.append(AdversaryRole(omission, machines: faulty, victims: [victim]))
     }
   }
 
   /// The formula of the guide.
   var bound: Micros {
     let senders = UInt64(8 + scenario.replicas)
-    let lag = areEquallyFast ? 0 : 2 * scenario.window
+    let lag = withholdsReplies ? 2 * scenario.window : 0
     return scenario.viewTimeout * UInt64(6 * faulty.count + 1) + slowestBlock * (32 + senders + lag)
   }
 
@@ -113,7 +119,9 @@ private struct Attack {
       for (client, due) in nextCalls.enumerated() where cluster.now < end {
         guard let due, due <= cluster.now else { continue }
         let timeout = Micros.seconds(draw.chance(0.5) ? 60 : draw.integer(in: 5...60))
-        let write = KeyValueStore.Command.put(key: [UInt8(client)], value: [1])
+        // A long key makes the request large. The store refuses it, which is a result like any other.
+        let key = [UInt8](repeating: 7, count: draw.chance(0.1) ? 240_000 : 1)
+        let write = KeyValueStore.Command.put(key: key, value: [1])
         cluster.ask(
           client, .call(try .submit([write]), tag: UInt64(calls.count), timeout: Duration(timeout)))
         calls.append(Call(client: client, began: cluster.now, timeout: timeout))
@@ -126,8 +134,10 @@ private struct Attack {
         if case .failure(let failure) = finished.result {
           calls[Int(finished.tag)].failure = failure
         }
-        nextCalls[finished.client] =
-          cluster.now + Micros(draw.choice(upTo: scenario.viewTimeout.rawValue))
+        // After a long pause, a client first probes the members.
+        let pause =
+          draw.chance(0.2) ? .seconds(6) : Micros(draw.choice(upTo: scenario.viewTimeout.rawValue))
+        nextCalls[finished.client] = cluster.now + pause
       }
     }
     return calls
