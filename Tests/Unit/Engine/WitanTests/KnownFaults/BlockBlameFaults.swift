@@ -210,9 +210,10 @@ struct BlockBlameFaults {
     #expect((1...3).allSatisfy { cluster[$0].view == 1 && cluster.decided(by: $0).count == 16 })
   }
 
-  @Test func `a backup votes only 16 blocks ahead of its execution, and then for the rest`() throws
+  @Test func `F108: a backup votes only 16 blocks ahead of its execution, and later for more`()
+    throws
   {
-    var cluster = try ManualCluster(4, faulty: [0])
+    var cluster = try ManualCluster(4, faulty: [0]) { $0.window = 64 }
     cluster.withhold(.execute)
     for block in cluster.blocks(1...40, client: 9) {
       cluster.broadcast(cluster.propose(block, by: 0))

@@ -3,8 +3,8 @@ import WitanCrypto
 
 @testable import Witan
 
-/// F43 and F46: peers that use up a replica's resources. Each test names the changes to the core
-/// that turn it red.
+/// Peers and clients that use up a replica's resources. Each test names the changes to the core that
+/// turn it red.
 struct LoadFaults {
   // Red if a declined request stays when a proposal named it.
   @Test("F43: a request that is declined after its proposal takes no room")
@@ -105,5 +105,37 @@ struct LoadFaults {
     cluster.run()
     let reply = try #require(cluster.nodes[0].replies.first { $0.body.request == honest.digest })
     #expect(reply.statement.sequence < 25 && cluster[0].executed > 25)
+  }
+
+  // Red if a request belongs only to the sender that delivered it first.
+  @Test("F109: a copy of a request behind a backlog doesn't delay the client's own")
+  func f109CopyBehindABacklog() throws {
+    var cluster = try ManualCluster { $0.blockRequestLimit = 4 }
+    let honest = cluster.request(1, by: 1)
+    cluster.withhold(.assemble)
+    for client in UInt64(2)...100 {
+      try cluster.submit(cluster.request(1, by: client), to: [0], over: 666)
+    }
+    try cluster.submit(honest, to: [0], over: 666)
+    try cluster.submit(honest, to: [0], over: 1)
+    cluster.answerWithheld()
+    cluster.run()
+    let reply = try #require(cluster.nodes[0].replies.first { $0.body.request == honest.digest })
+    #expect(reply.statement.sequence <= 2)
+  }
+
+  // Red if a new view counts the requests of an executed block as proposed.
+  @Test("F110: a request that its block had no budget for runs in the next view")
+  func f110LeftOverInAnEarlierView() throws {
+    var cluster = try ManualCluster(faulty: [0]) { ($0.requestBudget, $0.blockBudget) = (8, 16) }
+    let honest = try cluster.submit(cluster.request(1, by: 99))
+    let others = (UInt64(1)...20).map { cluster.request(1, by: $0) }
+    cluster.broadcast(cluster.propose(cluster.block(1, others + [honest]), by: 0))
+    cluster.run()
+    func hasRun() -> Bool { cluster.nodes[2].replies.contains { $0.body.request == honest.digest } }
+    #expect(cluster.haveExecuted(1) && !hasRun())
+    for index in 1...3 { cluster.suspectLeader(at: index) }
+    cluster.run()
+    #expect(cluster[2].view == 1 && hasRun())
   }
 }
