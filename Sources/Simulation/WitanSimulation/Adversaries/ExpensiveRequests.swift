@@ -133,6 +133,9 @@ struct RequestCopier: Adversary {
   private var requests = ExpensiveRequests()
   /// The latest request of each client, until it has run.
   private var copied: [Request] = []
+  /// A refused request is offered again with each copy, so that several copiers would answer each
+  /// other's copies without end.
+  private var seen: Set<Digest> = []
 
   mutating func begin(_ context: inout AdversaryContext) {
     requests.begin(&context)
@@ -149,6 +152,7 @@ struct RequestCopier: Adversary {
   ) -> Response? {
     switch (question, response) {
     case (.offer(let request), _) where !ExpensiveRequests.includes(request):
+      guard seen.insert(request.digest).inserted else { break }
       copied = copied.filter { $0.client != request.client }.suffix(7) + [request]
       deliver([request], &context)
     case (.execute(let execution), _):
