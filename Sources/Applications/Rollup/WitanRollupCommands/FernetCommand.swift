@@ -47,10 +47,12 @@ enum FernetCommand {
   ) { options, output in
     var run = try FernetRun(try options.scenario())
     var history: [JSON] = []
+    var firstRound: [JSON] = []
     while !output.isInterrupted(), let step = run.step() {
       if step.end * 200 >= history.count * run.scenario.timesteps {
         history.append(json(step, of: run))
       }
+      if step.round == 1 { firstRound.append(json(step, of: run)) }
       if options.traces { print(step, of: run, to: output) }
     }
     for (index, group) in run.figureGroups.enumerated() {
@@ -64,9 +66,18 @@ enum FernetCommand {
       output.table(table)
     }
     let figures = run.figures.values.map { Fact($0.figure.key, .optional($0.number, JSON.number)) }
-    output.record(
-      ([Fact("seed", .unsigned(run.scenario.seed))] + figures + [Fact("history", .array(history))])
-        .json)
+    let gaps = run.failedRuns
+    if !gaps.isEmpty {
+      var table = TextTable([.init("failed rounds in a row", .right), .init("times", .right)])
+      for gap in gaps { table.append("\(gap.length)", "\(gap.count)") }
+      output.line()
+      output.table(table)
+    }
+    let details = [
+      Fact("gaps", .list(gaps) { ["length": .count($0.length), "count": .count($0.count)] }),
+      Fact("firstRound", .array(firstRound)), Fact("history", .array(history)),
+    ]
+    output.record(([Fact("seed", .unsigned(run.scenario.seed))] + figures + details).json)
     return .success
   }
 
@@ -75,13 +86,41 @@ enum FernetCommand {
     guard result != .null, let groups = try? FernetRun(FernetScenario()).figureGroups else {
       return nil
     }
-    let blocks = groups.flatMap { name, values -> [HTMLDocument.Block] in
+    var blocks = groups.flatMap { name, values -> [HTMLDocument.Block] in
       let figures = values.map(\.figure).map {
         ($0.text(result[$0.key]?.real), $0.title + ($0.unit == "L1 blocks" ? ", in L1 blocks" : ""))
       }
       return [.heading(name.capitalised), .figures(figures)]
     }
+    // The charts follow the figures of the first group, which is about rounds.
+    blocks.insert(contentsOf: charts(of: result), at: 2)
     return ["blocks": .list(blocks, \.json)]
+  }
+
+  private static func charts(of result: JSON) -> [HTMLDocument.Block] {
+    let steps = result["firstRound"]?.array ?? []
+    let entries = steps.enumerated().map { lane, step in
+      let (start, end) = (step["start"]?.real ?? 0, step["end"]?.real ?? 0)
+      let agents = ["leader", "prover"].compactMap { role in
+        step[role]?.string.map { "\(role) \($0)" }
+      }
+      return LaneChart.Entry(
+        lane: lane, from: start, until: end > start ? end : nil,
+        kind: step["success"] == true ? 0 : 1, tip: agents.joined(separator: ", "))
+    }
+    let phases = LaneChart(
+      title: "The phases of the first round", note: "A phase without a bar takes no time on L1.",
+      x: Axis("L1 blocks", covering: [0, steps.last?["end"]?.real ?? 0]),
+      lanes: steps.map { $0["phase"]?.string ?? "" }, kinds: ["succeeded", "failed"],
+      entries: entries)
+    let gaps = (result["gaps"]?.array ?? []).map {
+      ($0["length"]?.real ?? 0, $0["count"]?.real ?? 0)
+    }
+    guard !gaps.isEmpty else { return [.chart(phases), .text("No round has failed.")] }
+    let histogram = Histogram(
+      title: "Runs of failed rounds", x: Axis("failed rounds in a row"), sharesOf: "runs",
+      groups: [.init(name: "", values: gaps)])
+    return [.chart(phases), .chart(histogram)]
   }
 
   private static func print(_ step: FernetRun.Step, of run: FernetRun, to output: Output) {

@@ -128,7 +128,7 @@ export function lineChart(title, xTitle, lines, { from, width = 420 } = {}) {
   const points = lines.flatMap(line => line.points)
   const largest = axis => points.reduce((most, point) => Math.max(most, +point[axis] || 0), 0)
   const [xs, ys] = [ticks(from ?? 0, largest(0)), ticks(0, Math.max(1, largest(1)))]
-  const [left, right, top, bottom] = [50, width - 14, 8, 170]
+  const [left, right, top, bottom] = [50, width - 10 - 4 * number(xs.at(-1)).length, 8, 170]
   const x = value => left + (right - left) * (value - xs[0]) / (xs.at(-1) - xs[0])
   const y = value => bottom - (bottom - top) * value / ys.at(-1)
   const path = points => points.map(([a, b], index) =>

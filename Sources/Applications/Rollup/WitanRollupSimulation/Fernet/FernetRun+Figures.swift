@@ -47,6 +47,11 @@ extension FernetRun {
       ])
   }
 
+  /// How often each number of successive rounds has failed, shortest first.
+  package var failedRuns: [(length: Int, count: Int)] {
+    history.gaps.frequencies.sorted { $0.key < $1.key }.map { (Int($0.key), Int($0.value)) }
+  }
+
   package var figureGroups: [(name: String, values: [RunFigures.Value])] {
     [
       ("rounds", progress), ("profit", profits), ("rewards and slashes", flows), ("supply", supply),
