@@ -45,11 +45,6 @@ public struct Committee: Hashable, Sendable, CodableAsBytes {
 
   var seedInput: [UInt8] { Array("witan/1e".utf8) + seed.bytes }
 
-  /// The unpredictable input of the slot's lottery.
-  public func randomness(of slot: SlotNumber) -> [UInt8] {
-    Array("witan/1f".utf8) + seed.bytes + slot.encoded
-  }
-
   public func encode(to writer: inout ByteWriter) {
     writer.write(epoch)
     writer.write(seed)
