@@ -156,6 +156,7 @@ struct RollupRunTests {
     }
     let alone = try FinishedRun {
       $0.offlineSequencers = 11
+      $0.hasInactivityRule = true
       $0.epochs = 10
     }
     let seen = Set((Array(done.log) + Array(alone.log)).map(\.kind))
@@ -214,6 +215,7 @@ struct RollupRunTests {
   ) throws {
     let done = try FinishedRun {
       ($0.validators, $0.committee, $0.offlineSequencers) = (100, 48, 100 - online)
+      $0.hasInactivityRule = true
       ($0.epochs, $0.tps, $0.proving, $0.nat.honest) = (isSweeping ? 30 : 8, 0, false, 0)
     }
     // Around two thirds, every other committee has a quorum, and the absent stay in the draw.
@@ -225,6 +227,7 @@ struct RollupRunTests {
     #expect(
       try FinishedRun {
         ($0.offlineSequencers, $0.nat.honest, $0.mesh.lazy, $0.epochs) = (10, 1, 0, 8)
+        $0.hasInactivityRule = true
       }.run.result.tips.pending > 0)
   }
 
@@ -233,7 +236,7 @@ struct RollupRunTests {
       ($0.validators, $0.committee, $0.offlineSequencers, $0.shares) = (
         25, 25, 5, .init(0.4, 0.4, 0.2)
       )
-      ($0.epochs, $0.tps, $0.proving) = (10, 0, false)
+      ($0.epochs, $0.tps, $0.proving, $0.hasInactivityRule) = (10, 0, false, true)
     }
     #expect(done.run.result.tips.pending >= 20)
   }

@@ -13,6 +13,7 @@ struct ModelAgreementTests {
         offline, invalid, 6, 0, true
       )
       ($0.proposing.honest, $0.attesting.honest, $0.downtime.honest, $0.l1Finality) = (1, 1, 0, 1)
+      $0.hasInactivityRule = true
     }
     var network = try ValidatorNetwork(
       (0..<4).map { $0 < offline ? .offline : $0 < invalid ? .invalidBlocks : .correct }, seed: 1)

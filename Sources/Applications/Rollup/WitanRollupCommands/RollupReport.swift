@@ -101,12 +101,17 @@ package struct RollupReport {
             + "\(Human.count(Int(result.provenTransactions))) proven"))
     }
     let gap = result.gaps.map(\.length).max()
+    let narrowed = metrics.firstNarrowedEpoch
     facts += [
       Fact("missedSlots", .count(metrics.missedSlots)),
       Fact(
         "gaps",
         .object(result.gaps.map { .init(key: "\($0.length)", value: .count($0.count)) }),
         "longest gap", gap.map { "\($0.counted("slot")) without a block" } ?? "none"),
+      Fact(
+        "firstNarrowedEpoch", .optional(narrowed) { .unsigned($0.rawValue) },
+        narrowed == nil ? nil : "inactivity rule",
+        narrowed.map { "left absent validators out of committees from epoch \($0.rawValue) on" }),
       Fact(
         "attestationsPerBlock", .number(perBlock), "attestations",
         "\(Human.decimal(perBlock, places: 1)) per block"),

@@ -49,6 +49,7 @@ private struct RollupSimulator: Simulator {
     "Many lazy validators": ["honest": "0.6", "lazy": "0.35", "epochs": "16"],
     "Network split": ["partition": "120s..240s:0.4"],
     "Offline sequencers": ["offline-sequencers": "15", "epochs": "16"],
+    "Inactivity rule": ["offline-sequencers": "40", "epochs": "16", "inactivity-rule": "on"],
     "Votes on payloads": ["validators": "24", "epochs": "60", "offline-sequencers": "4"],
     "Payload models disagree": ["validators": "24", "epochs": "60"],
   ]
@@ -105,6 +106,7 @@ private struct FernetSimulator: Simulator {
     "Reliable agents": [:],
     "Gas shock": ["propose": "profit", "post-bond": "profit", "gas-pattern": "shock"],
     "Hidden blocks": ["reveal": "0.5", "uncles": "1"],
+    "Few proposals": ["propose": "0.1"],
   ]
   let initial = FernetOptions()
   let parameters = FernetOptions.parameters

@@ -36,6 +36,7 @@ extension EventKind {
   public static let sideTaken = EventKind(35)
   public static let validatorKey = EventKind(36)
   public static let blockHash = EventKind(37)
+  public static let committeeNarrowed = EventKind(38)
 
   // Messages.
   public static let blockReceived = EventKind(48)
@@ -87,6 +88,7 @@ extension EventCatalogue {
     .sideTaken: .init("SIDE_TAKEN", value: "side"),
     .validatorKey: .init("VALIDATOR_KEY", value: "bytes", detail: "part"),
     .blockHash: .init("L2_BLOCK_HASH", value: "bytes", detail: "part"),
+    .committeeNarrowed: .init("COMMITTEE_NARROWED", value: "epoch"),
     .blockReceived: .init("BLOCK_RECEIVED_P2P", value: "relayed_by", extra: "hops"),
     .attestationReceived: .init("ATTESTATION_RECEIVED_P2P", value: "relayed_by", extra: "hops"),
     .messageDropped: .init("MESSAGE_DROPPED", detail: "message"),

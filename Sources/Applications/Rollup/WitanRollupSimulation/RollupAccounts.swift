@@ -27,6 +27,7 @@ struct RollupAccounts: Sendable {
     // The time for execution limits the size of simulated blocks.
     rules.transactionLimit = .max
     rules.verifiesStates = false
+    if !scenario.hasInactivityRule { rules.idleEpochs = .max }
     // Stakes leave room for some penalties.
     let least = Amount(rules.minimumStake.units / 3 * 5)
     var genesis = Contracts.Genesis()

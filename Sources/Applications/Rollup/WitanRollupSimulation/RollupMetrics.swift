@@ -68,6 +68,8 @@ public struct RollupMetrics: Sendable {
   public var slashings: [ContractEvent.Offence: Int] {
     slashes.reduce(into: [:]) { $0[$1.offence, default: 0] += 1 }
   }
+  /// The first epoch whose committee the inactivity rule has restricted to present validators.
+  public var firstNarrowedEpoch: Epoch?
   public var slots = 0
   public var lostMessages = 0
 

@@ -73,6 +73,10 @@ extension RollupRun {
         record(
           .slashed, at: now, subject: node(key), value: amount.units,
           detail: offence.rawValue)
+      case .committeeNarrowed(let since):
+        let epoch = since.rawValue + l1.contracts.rules.idleEpochs
+        metrics.firstNarrowedEpoch = metrics.firstNarrowedEpoch ?? Epoch(epoch)
+        record(.committeeNarrowed, at: now, value: epoch)
       default: break
       }
     }

@@ -125,7 +125,7 @@ public struct RollupRun: Sendable {
     if table.firstSlot(of: epoch) == slot { beginEpoch(epoch) }
     record(.slotStart, at: start, value: scenario.slot.rawValue, slot: slot)
     churn(at: start)
-    attestToTip(at: start)
+    if scenario.hasInactivityRule { attestToTip(at: start) }
     sendTransactions(upTo: start, for: slot)
     // Later steps record only later events.
     release(before: min(start, l1.nextTime), into: sink)

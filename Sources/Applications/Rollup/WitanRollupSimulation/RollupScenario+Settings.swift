@@ -26,6 +26,9 @@ extension RollupScenario {
     Setting(
       "stakes", \.stakes, .oneOf(),
       "equal stakes, or one to ten times the minimum with selection by stake"),
+    Setting(
+      "inactivity-rule", \.hasInactivityRule, .onOff,
+      "once blocks have stopped, draw committees only from validators that attest on L1"),
     Setting("seed", \.seed, .seed, "seed of all random choices"),
   ]
 

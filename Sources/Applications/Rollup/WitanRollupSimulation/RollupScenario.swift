@@ -61,6 +61,9 @@ public struct RollupScenario: Equatable, Sendable {
   public var slot: Micros = .seconds(12)
   public var committee = 48
   public var stakes = Stakes.equal
+  /// Whether committees are drawn only from present validators once blocks have stopped. It is off,
+  /// because it takes away the duties of the validators that slashing models are meant to catch.
+  public var hasInactivityRule = false
 
   /// The share of each profile.
   public var shares = ByProfile(0.85, 0.10, 0.05)

@@ -94,6 +94,31 @@ struct RollupCommandTests {
     #expect(session.output.contains(" 8 slots without a block\n"))
   }
 
+  @Test func `A38 a partition changes the committees only by the inactivity rule, which says so`()
+    throws
+  {
+    let folder = try TemporaryFolder()
+    let file = folder.path("run.sqlite")
+    let line = "rollup --epochs 12 --tps 0 --partition 96s..240s:0.4 --events \(file)"
+    for (option, acts) in [("", false), (" --inactivity-rule on", true)] {
+      #expect(Session(line: line + option).output.contains("inactivity rule") == acts)
+      #expect(Session(line: "events \(file) slashing").errors.contains("inactivity rule") == acts)
+      let page = folder.path("report.html")
+      #expect(Session(line: "report \(file) --out \(page)").code == .success)
+      #expect(try String(contentsOfFile: page, encoding: .utf8).contains("inactivity rule") == acts)
+    }
+  }
+
+  @Test func `B18 the runs of failed rounds add up to the failed rounds`() throws {
+    let result = try json(Session(line: "rollup fernet --propose 0.1 --json"))
+    let gaps = try #require(result["gaps"] as? [[String: Int]])
+    let failed = Double(gaps.reduce(0) { $0 + $1["length", default: 0] * $1["count", default: 0] })
+    let (blocks, share) = try (
+      #require(result["blocks"] as? Double), #require(result["failedBlocks"] as? Double)
+    )
+    #expect(gaps.count > 1 && abs(failed / (failed + blocks) - share) < 0.001)
+  }
+
   @Test func `queries refuse what a recording doesn't have`() throws {
     let folder = try TemporaryFolder()
     let file = folder.path("run.sqlite")

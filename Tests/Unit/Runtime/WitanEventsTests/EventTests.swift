@@ -11,7 +11,7 @@ struct EventTests {
   @Test func `events keep their size, and kinds their names and numbers`() {
     let catalogue = EventCatalogue.rollup
     let list = catalogue.kinds.map { "\($0.rawValue) \($0.name)" }.joined(separator: "\n")
-    #expect(SHA256.hash(Array(list.utf8)).hex.hasPrefix("c9a21a246c960e2e"), "\(list)")
+    #expect(SHA256.hash(Array(list.utf8)).hex.hasPrefix("5a3dd25c1a16c9cc"), "\(list)")
     #expect(Set(catalogue.names).count == catalogue.kinds.count)
     #expect(catalogue.kinds.allSatisfy(EventKinds.all.contains))
     #expect(MemoryLayout<Event>.size == 48 && MemoryLayout<Event>.stride == 48)

@@ -21,6 +21,7 @@ public struct RollupRules: Equatable, Sendable {
   /// Off in studies that only count their transactions, and so have no state to prove.
   public var verifiesStates = true
   /// The number of whole epochs without a block after which absent validators are no longer drawn.
+  /// With `.max`, they are always drawn.
   public var idleEpochs: UInt64 = 2
   /// The proposer's reward when its block becomes pending.
   public var pendingReward: Amount = .tokens(1)

@@ -62,6 +62,7 @@ package struct SlashingCommand: Sendable {
       comparedWith: Array(listeners.filter { $0 != node }.prefix(options.others)))
     trial.add(contentsOf: log)
     SlashingReport(outcomes: trial.outcomes, node: node, slots: trial.slots).show(output)
+    if let caveat = trial.caveat { output.note(caveat) }
     return .success
   }
 

@@ -35,6 +35,15 @@ public struct SlashingTrial: EventView {
   /// The number of slots that have ended, and the time of the last end.
   public private(set) var slots = 0
   public private(set) var end: Micros = 0
+  private var firstNarrowedEpoch: UInt64?
+
+  /// Nil unless the inactivity rule has acted, which makes every model seem to miss offenders.
+  public var caveat: String? {
+    firstNarrowedEpoch.map {
+      "The inactivity rule has acted: from epoch \($0) on, unreliable validators were left out of "
+        + "committees. No model can catch a validator that has no duties."
+    }
+  }
 
   public init(
     _ models: KeyValuePairs<String, any SlashingModel>, trusting node: NodeID,
@@ -69,6 +78,7 @@ public struct SlashingTrial: EventView {
       vote(in: event.slot, at: event.time)
     // The recording goes on until L1 is final, long after the last epoch.
     case .simulationEnd: judge(at: end)
+    case .committeeNarrowed: firstNarrowedEpoch = firstNarrowedEpoch ?? event.value
     default: break
     }
   }

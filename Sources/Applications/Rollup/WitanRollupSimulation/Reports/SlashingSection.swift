@@ -21,12 +21,17 @@ package struct SlashingSection: EventView {
 
   package mutating func add(_ event: Event) { trial.add(event) }
 
+  /// What a reader should know before the figures.
+  var warnings: [HTMLDocument.Block] {
+    [wrongPenalties, trial.caveat].compactMap { $0.map { .warning($0) } }
+  }
+
   /// The models that slash honest validators; nil if there is none.
-  var warning: HTMLDocument.Block? {
+  private var wrongPenalties: String? {
     let counts = trial.outcomes.map { ($0.model, $0.wronglySlashed.count) }.filter { $0.1 > 0 }
     guard !counts.isEmpty else { return nil }
     let list = counts.sorted { $0.1 > $1.1 }.map { "\(Human.count($1)) by \($0)" }.listed(by: "and")
-    return .warning("Honest validators would be slashed: \(list).")
+    return "Honest validators would be slashed: \(list)."
   }
 
   var figure: (value: String, meaning: String) {

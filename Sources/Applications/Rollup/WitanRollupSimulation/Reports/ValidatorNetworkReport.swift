@@ -34,7 +34,7 @@ package struct ValidatorNetworkReport: EventReport {
     guard !history.slots.isEmpty else {
       return [.text("The events have no slots.")]
     }
-    var blocks = slashing.warning.map { [$0] } ?? []
+    var blocks = slashing.warnings
     blocks += [.figures(figures), .heading("Blocks"), .chart(fates), .chart(chains)]
     if history.failures > 0 { blocks.append(.chart(gaps)) }
     blocks += [
