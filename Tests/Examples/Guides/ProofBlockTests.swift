@@ -17,11 +17,17 @@ import WitanTesting
   try network.result(of: call)  // the replicas have asked Z3, and agreed
 }
 
+@Test func `a proof block prints its claims`() throws {
+  let block = try ProofBlock(claims: [Claim("nothing", script: Array("(assert false)".utf8))])
+  #expect("\(block)" == "block 1 ['nothing': (assert false)]")
+}
+
 @Test func `a false claim comes back with a counterexample`() throws {
   let network = try MockNetwork(ClaimLog(), byzantine: 1)
   let x = Term.int("x")
   let claim = try Claim("no number is seven") { Prove(x < 7 || x > 7) }
-  #expect(throws: ClientFailure.refuted(reason: "'no number is seven' is refuted: x = 7")) {
+  let reason = "'no number is seven' is refuted: its assertions can all hold: x = 7"
+  #expect(throws: ClientFailure.refuted(reason: reason)) {
     try network.submit(ProofBlock(claims: [claim]))
   }
 }

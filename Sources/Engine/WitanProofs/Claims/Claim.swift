@@ -9,6 +9,13 @@ public struct Claim: Hashable, Sendable {
     case unsatisfiable
     /// The witness satisfies all assertions. It contains a `define-fun` for each declared function.
     case satisfiable(witness: [UInt8])
+
+    /// What a proof of the claim shows. "Proved" alone is easily read backwards, because a theorem
+    /// is claimed by asserting its negation.
+    public var finding: String { self == .unsatisfiable ? Self.contradiction : Self.consistency }
+
+    package static let contradiction = "its assertions contradict each other"
+    static let consistency = "its assertions can all hold"
   }
 
   /// A one-line title.
@@ -64,6 +71,15 @@ public struct Claim: Hashable, Sendable {
 
   /// The identity of the claim, independent of its author.
   public var digest: Digest { SHA256.hash(encoded) }
+
+  /// The beginning of the script's last assertion, which is usually the negated goal.
+  public var lastAssertion: String {
+    let start = script.ranges(of: Array("(assert".utf8)).last?.lowerBound ?? 0
+    let end = script[start...].firstRange(of: Array("(check-sat)".utf8))?.lowerBound ?? script.count
+    let words = script[start..<end].split { $0 <= UInt8(ascii: " ") }
+    let goal = Array(words.joined(separator: [UInt8(ascii: " ")]))
+    return String(decoding: goal.prefix(60), as: UTF8.self) + (goal.count > 60 ? "…" : "")
+  }
 
   /// The number of bytes of script and witness.
   public var size: Int {

@@ -48,3 +48,11 @@ extension ProofBlock: RandomAccessCollection {
   public var endIndex: Int { claims.count }
   public subscript(index: Int) -> Claim { claims[index] }
 }
+
+extension ProofBlock: CustomStringConvertible {
+  /// The block's number, and the title and script of each claim.
+  public var description: String {
+    let texts = claims.map { "'\($0.title)': \(String(decoding: $0.script, as: UTF8.self))" }
+    return "block \(block.header.height) [\(texts.joined(separator: ", "))]"
+  }
+}

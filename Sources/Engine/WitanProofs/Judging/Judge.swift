@@ -77,7 +77,8 @@ public struct Judge: Adjudicator {
     guard !model.breaks(Z3_solver_get_assertions(solver.context.raw, solver.raw)) else {
       return Ruling(.undecided(.incomplete), resources: resources)
     }
-    let text = Ruling.clipped(values.isEmpty ? "it doesn't hold" : values.joined(separator: ", "))
+    let example = values.isEmpty ? "" : ": " + values.joined(separator: ", ")
+    let text = Ruling.clipped(Claim.Expectation.consistency + example)
     // Each definition takes some bytes, and a ruling has no room for more.
     let fits = script.declarations.count <= Ruling.textBytes / 16
     let counterexample = fits ? try? model.witness(for: script) : nil

@@ -14,7 +14,7 @@ package struct GivenClaim: Sendable {
   ///
   /// An invalid script is an invalid claim, not a usage error, and doesn't affect the file's other
   /// claims.
-  static func read(
+  package static func read(
     _ path: String, budget: UInt32, _ expected: Expected? = nil
   ) throws -> [Result<GivenClaim, Unreadable>] {
     let name = path == "-" ? "standard input" : path
@@ -45,9 +45,9 @@ package struct GivenClaim: Sendable {
   }
 
   /// The script of a claim is invalid.
-  struct Unreadable: Error {
-    let name: String
-    let fault: String
+  package struct Unreadable: Error {
+    package let name: String
+    package let fault: String
   }
 
   /// A claim that can be judged, or the ruling if no witness was found.
@@ -64,7 +64,7 @@ package struct GivenClaim: Sendable {
     let denial = try Claim(claim.title, script: claim.script, budget: claim.budget)
     let ruling = adjudicator.rulings(on: [denial])[0]
     switch ruling.outcome {
-    case .proved: return .ruling(Ruling(.refuted("no assignment satisfies it")))
+    case .proved: return .ruling(Ruling(.refuted(Claim.Expectation.contradiction)))
     case .undecided, .rejected: return .ruling(ruling)
     case .refuted: break
     }

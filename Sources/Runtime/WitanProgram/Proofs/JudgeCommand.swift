@@ -13,8 +13,8 @@ package enum JudgeCommand {
     var jobs: Int?
   }
 
-  private static let negation =
-    "To prove a goal, assert its negation: (assert (not GOAL)). A claim is refuted by values that satisfy all of its assertions."
+  package static let negation =
+    "A claim asserts the negation of its goal: (assert (not GOAL)). Values with which its assertions can all hold are a counterexample to that goal."
 
   package static let command: Command = Command(
     "judge", .prove, "check claims with Z3",
@@ -47,7 +47,7 @@ package enum JudgeCommand {
 
   private static func run(_ options: Options, _ output: Output) throws -> ExitCode {
     let adjudicator = ProofPool(lanes: options.jobs)
-    var results: [(name: String, measuredRuling: MeasuredRuling?)] = []
+    var results: [(name: String, finding: String, measuredRuling: MeasuredRuling?)] = []
     var claims: [(index: Int, claim: Claim)] = []
     for path in options.files {
       for result in try GivenClaim.read(path, budget: options.budget, options.expected) {
@@ -56,11 +56,11 @@ package enum JudgeCommand {
           switch try given.completed(by: adjudicator) {
           case .claim(let claim):
             claims.append((results.count, claim))
-            results.append((given.name, nil))
-          case .ruling(let ruling): results.append((given.name, MeasuredRuling(ruling)))
+            results.append((given.name, claim.expectation.finding, nil))
+          case .ruling(let ruling): results.append((given.name, "", MeasuredRuling(ruling)))
           }
         case .failure(let error):
-          results.append((error.name, MeasuredRuling(Ruling(.rejected(.script(error.fault))))))
+          results.append((error.name, "", MeasuredRuling(Ruling(.rejected(.script(error.fault))))))
         }
       }
     }
@@ -69,10 +69,10 @@ package enum JudgeCommand {
     for ((index, _), measuredRuling) in zip(claims, heard) {
       results[index].measuredRuling = measuredRuling
     }
-    let measuredRulings = results.compactMap { name, measuredRuling in
-      measuredRuling.map { (name, $0) }
+    let measuredRulings = results.compactMap { name, finding, measuredRuling in
+      measuredRuling.map { (name, $0, finding) }
     }
-    output.show(measuredRulings.map { facts($0, $1) })
+    output.show(measuredRulings.map { facts($0, $1, ifProved: $2) })
     let hasCounterexample = zip(claims, heard).contains {
       $0.claim.expectation == .unsatisfiable && $1.ruling.isRefuted
     }
@@ -81,22 +81,22 @@ package enum JudgeCommand {
   }
 
   private static func facts(
-    _ name: String, _ measuredRuling: MeasuredRuling
+    _ name: String, _ measuredRuling: MeasuredRuling, ifProved finding: String
   ) -> [Fact] {
     let ruling = measuredRuling.ruling
-    let reason = ruling.outcome.reason
+    let reason = ruling.outcome.reason ?? finding
     return [
       Fact("claim", .string(name), "claim"),
       Fact(
         "verdict", .string(ruling.outcome.word), "verdict", nil, ruling.isProved ? .good : .bad),
-      Fact("reason", .optional(reason, JSON.string)),
+      Fact("reason", .string(reason)),
       Fact(
         "difficulty", .count(ruling.difficulty), "difficulty", ruling.isProved ? nil : ""),
       Fact("resources", .count(ruling.resources)),
       Fact(
         "wallMillis", .millis(Micros(measuredRuling.wallTime)), "time",
         Human.time(Micros(measuredRuling.wallTime))),
-      .text("reason", reason.map { String($0.prefix(200)).onOneLine } ?? ""),
+      .text("reason", String(reason.prefix(200)).onOneLine),
     ]
   }
 }

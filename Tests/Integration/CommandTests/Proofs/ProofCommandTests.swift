@@ -40,14 +40,18 @@ struct ProofCommandTests {
     let lines = run.output.split(separator: "\n").map(String.init)
     #expect(lines.count == 3)
     #expect(
-      lines[0].hasPrefix(#"{"claim":"\#(good)","verdict":"proved","reason":null,"difficulty":"#))
-    #expect(lines[1].contains(#""verdict":"refuted","reason":"x = 3","difficulty":0"#))
+      lines[0].hasPrefix(
+        #"{"claim":"\#(good)","verdict":"proved","reason":"its assertions contradict each other","#)
+    )
+    #expect(
+      lines[1].contains(
+        #""verdict":"refuted","reason":"its assertions can all hold: x = 3","difficulty":0"#))
     #expect(
       lines[2].contains(
         #""reason":"line 2, column 13: the option :regular-output-channel isn't known to be harmless; remove it""#
       ))
     #expect(!FileManager.default.fileExists(atPath: "\(folder.path("out"))"))
-    #expect(run.errors.hasPrefix("witan judge: note: To prove a goal, assert its negation"))
+    #expect(run.errors.hasPrefix("witan judge: note: A claim asserts the negation of its goal"))
   }
 
   @Test func `--expect overrides the expected answer`() throws {
@@ -57,7 +61,7 @@ struct ProofCommandTests {
     let theorem = try file("theorem.smt2", Self.theorem)
     let run = try witan(["judge", theorem, "--expect", "sat", "--json"])
     #expect(run.code == 1)
-    #expect(run.output.contains("no assignment satisfies it"))
+    #expect(run.output.contains("its assertions contradict each other"))
   }
 
   @Test func `a missing file is a usage error`() throws {

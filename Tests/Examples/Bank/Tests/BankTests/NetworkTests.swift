@@ -29,7 +29,9 @@ import WitanTesting
       try await client.submit(.permit(payee: ada.key, rule: "amount == 1", example: 1))
     }
     #expect(
-      refusal?.description == "'the rule keeps the limit' is refuted: amount = 1, spent = 1000")
+      refusal?.description
+        == "'the rule keeps the limit' is refuted: its assertions can all hold: amount = 1, spent = 1000"
+    )
     try await client.submit(.permit(payee: ada.key, rule: "spent + amount <= 10", example: 1))
     try await client.submit(.charge(payer: ada.key, amount: 7))
     await #expect(throws: Bank.Denied.againstRule) {

@@ -42,7 +42,7 @@ struct ClaimTests {
         """)
     #expect(Judge().ruling(on: claim).isProved)
     let wrong = try Claim("doubles") { Prove(x + x >= x) }
-    #expect(Judge().ruling(on: wrong).outcome == .refuted("x = (- 1)"))
+    #expect(Judge().ruling(on: wrong).outcome == .refuted("its assertions can all hold: x = (- 1)"))
   }
 
   @Test func `an intent is refuted with a counterexample if a post can be violated`() throws {

@@ -57,7 +57,7 @@ struct JudgeTests {
   @Test func `a refutation contains the counterexample`() throws {
     let ruling = try ruling(
       "(declare-const x Int)(declare-const y Int)(assert (= (+ x y) 7))(assert (= x 3))")
-    #expect(ruling.outcome == .refuted("x = 3, y = 4"))
+    #expect(ruling.outcome == .refuted("its assertions can all hold: x = 3, y = 4"))
     #expect(ruling.difficulty == 0)
   }
 
