@@ -3,6 +3,7 @@ import WitanEvents
 import WitanLedger
 import WitanLedgerEvents
 import WitanNode
+import WitanProofs
 import WitanService
 import WitanText
 
@@ -10,7 +11,7 @@ extension ServiceHooks<Ledger.Rules> {
   /// The `ledger_` methods, the events of verdicts and rewards, and an alert for wrong verdicts.
   public static var ledger: Self {
     var hooks = Self()
-    hooks.methods = { [$0.getAccount, $0.getValue, $0.getClaim, $0.getRewards] }
+    hooks.methods = { [$0.getAccount, $0.getValue, $0.getClaim, $0.getProofBlocks, $0.getRewards] }
     hooks.record = { Ledger.record($0, after: $1, by: $2, in: &$3) }
     let rule = "Less than 95 % of a validator's latest verdicts were right."
     hooks.alerts = [
@@ -37,7 +38,7 @@ extension NodeService<Ledger.Rules> {
     "block": .count, "root": .digest, "proof": .encoded, "checkpoint": .optional(.encoded),
   ]
 
-  /// A record, and its proof for `witan ledger verify`.
+  /// A record, and its proof for `witan client verify`.
   private func read(
     _ key: StateKey, _ arguments: RPCMethod.Arguments
   ) throws -> (record: Record?, proof: JSON) {
@@ -88,30 +89,71 @@ extension NodeService<Ledger.Rules> {
     }
   }
 
+  private static let settlement = Schema.optional([
+    "block": .count, "difficulty": .count, "reward": .text,
+  ])
+
+  /// Null until a quorum has given verdicts on the claim.
+  private static func settlement(of digest: Digest, in ledger: Ledger) throws -> JSON {
+    guard case .claim(let claim)? = try ledger.record(.claim(digest)) else { return nil }
+    return [
+      "block": .unsigned(claim.height.rawValue), "difficulty": .unsigned(claim.outcome.difficulty),
+      "reward": "\(claim.reward)",
+    ]
+  }
+
   fileprivate var getClaim: RPCMethod {
-    let settlement: Schema = ["block": .count, "difficulty": .count, "reward": .text]
-    return RPCMethod(
+    RPCMethod(
       "ledger_getClaim", "A proved claim and its settlement; null if no block has proved it.",
       [.init("digest", .digest, "the claim's digest")],
-      returns: .optional([
-        "block": .count, "submitter": .digest, "settlement": .optional(settlement),
-      ]), needsToken: false
+      returns: .optional(["block": .count, "submitter": .digest, "settlement": Self.settlement]),
+      needsToken: false
     ) { [self] arguments in
       let ledger = try Ledger(state: inspect { $0.application.state })
       let digest = try Digest(decoding: arguments.bytes("digest"))
       guard case .proof(let proved)? = try ledger.record(.proof(digest)) else { return nil }
-      var settlement: JSON = nil
-      if case .claim(let claim)? = try ledger.record(.claim(digest)) {
-        settlement = [
-          "block": .unsigned(claim.height.rawValue),
-          "difficulty": .unsigned(claim.outcome.difficulty),
-          "reward": "\(claim.reward)",
-        ]
-      }
       return [
         "block": .unsigned(proved.height.rawValue), "submitter": .hex(proved.submitter.bytes),
-        "settlement": settlement,
+        "settlement": try Self.settlement(of: digest, in: ledger),
       ]
+    }
+  }
+
+  fileprivate var getProofBlocks: RPCMethod {
+    let claim: Schema = [
+      "digest": .digest, "title": .text, "finding": .text, "lastAssertion": .text,
+      "settlement": Self.settlement,
+    ]
+    return RPCMethod(
+      "ledger_getProofBlocks", "The recent blocks that have proved new claims, newest first.",
+      [.init("count", .integer(1...20), default: 6, "number of blocks")],
+      returns: [["block": .count, "claims": [claim]]], cost: .high
+    ) { [self] arguments in
+      let recent = recentBlocks
+      let ledger = try Ledger(state: inspect { $0.application.state })
+      var blocks: [JSON] = []
+      for (height, requests) in recent.reversed() where blocks.count < arguments.count("count") {
+        var claims: [JSON] = []
+        for operation in requests.flatMap(\.commands) where LedgerOperation.carriesClaim(operation)
+        {
+          guard case .prove(let signed)? = try? LedgerOperation(decoding: operation) else {
+            continue
+          }
+          let (claim, digest) = (signed.claim, signed.claim.digest)
+          guard case .proof(let proved)? = try ledger.record(.proof(digest)),
+            proved.height == height
+          else { continue }
+          claims.append([
+            "digest": .hex(digest.bytes), "title": .string(claim.title),
+            "finding": .string(claim.expectation.finding),
+            "lastAssertion": .string(claim.lastAssertion),
+            "settlement": try Self.settlement(of: digest, in: ledger),
+          ])
+        }
+        guard !claims.isEmpty else { continue }
+        blocks.append(["block": .unsigned(height.rawValue), "claims": .array(claims)])
+      }
+      return .array(blocks)
     }
   }
 

@@ -67,6 +67,26 @@ function liveTimeline() {
   return element
 }
 
+/** Tables for the result of ledger_getProofBlocks. A claim has a difficulty and a reward once the members have settled it. */
+function proofTables() {
+  const blocks = table('Latest proof blocks', ['block', 'claims', 'settled', 'difficulty', 'rewards'], [],
+    { tools: false, none: 'No recent block has a claim. Send some with witan ledger prove.' })
+  const claims = table('Latest proved claims', ['block', 'title', 'ends with', 'what Z3 has shown', 'difficulty', 'reward'], [],
+    { tools: false, none: 'None yet.' })
+  const element = h('div.stack', { hidden: true }, blocks, claims)
+  element.show = proofBlocks => {
+    blocks.update(proofBlocks.map(({ block, claims }) => {
+      const settled = claims.map(claim => claim.settlement).filter(Boolean)
+      const sum = key => settled.reduce((sum, settlement) => sum + +settlement[key], 0)
+      return [block, claims.length, settled.length, sum('difficulty'), tokens(sum('reward'))]
+    }))
+    claims.update(proofBlocks.flatMap(({ block, claims }) => claims.map(claim => [
+      block, claim.title, { text: claim.lastAssertion, mono: true }, claim.finding,
+      ...claim.settlement ? [claim.settlement.difficulty, tokens(claim.settlement.reward)] : ['–', '–']])).slice(0, 6))
+  }
+  return element
+}
+
 const isSound = member => member.standing == 'voting' && !member.convicted
 const standing = member => [member.convicted && 'convicted', (member.standing != 'voting' || !member.convicted) && member.standing].filter(Boolean).join(' and ')
 
@@ -102,17 +122,17 @@ export default async function (root) {
   const [head, warnings, summary, plots, problem] = [h('div.row', {}, h('h1', {}, 'Watch')), h('div.stack', { role: 'status' }), h('div'), h('div.charts.live'), problems()]
   const plain = { tools: false }
   const members = table('Validators', ['name', 'standing', 'voting power', 'address'], [], plain)
-  const rules = table('Alerts', ['alert', 'state'], [], plain)
+  const quiet = h('p.soft')
   const rewards = table('Rewards', ['validator', 'stake', 'earned', 'slashed', 'accuracy'], [], { ...plain, none: "This network's application pays no rewards to its members." })
   const evidence = table('Evidence', ['validator', 'fault', 'proof'], [], { none: 'No member has been proven faulty.' })
   const blocks = table('Latest blocks', ['block', 'proposer', 'requests', 'signed by', 'digest'], [], { ...plain, none: 'No block since this node started.' })
   const mempool = table('Oldest waiting requests', ['digest', 'client', 'operations', 'bytes'], [], { ...plain, none: 'The mempool is empty.' })
   evidence.classList.add('prose')
-  const [headline, lanes] = [h('div', { role: 'status' }), liveTimeline()]
+  const [headline, lanes, proved] = [h('div', { role: 'status' }), liveTimeline(), proofTables()]
   const unlock = h('p.notice', { hidden: true }, "Blocks, requests and the timeline need the node's token. ",
     h('button', { onclick: () => call('node_getValidators').catch(error => fill(unlock, capital(error.message))) }, 'Enter the token'))
-  const content = h('div.stack', {}, warnings, unlock, lanes, summary, plots,
-    h('div.halves', {}, h('div.stack', {}, members, rewards, evidence, mempool), h('div.stack', {}, rules, blocks)))
+  const content = h('div.stack', {}, warnings, quiet, unlock, lanes, summary, proved, plots,
+    h('div.halves', {}, h('div.stack', {}, members, rewards, evidence), h('div.stack', {}, blocks, mempool)))
   fill(root, h('div.page.stack', {}, head, headline, problem, content))
   let answered = Date.now()
   // The watchdog's ticks during which a call was open. A slow or hidden page has fewer ticks, and so can't blame the node.
@@ -137,7 +157,7 @@ export default async function (root) {
     const [status, { samples }, alerts, health] = await calls(['node_getStatus'], ['node_getMetrics', [seconds + 1]], ['node_getAlerts'], ['node_getHealth'])
     if (!health.responsive) return
     const details = await callsIfAllowed(['node_getValidators'], ['node_getBlocks', [6]], ['node_getMempool', [6]], ['node_getTimeline', [lanes.end]],
-      ...count % 2 ? [] : [['node_getEvidence'], ...status.application == 'ledger' ? [['ledger_getRewards']] : []])
+      ...count % 2 ? [] : [['node_getEvidence'], ...status.application == 'ledger' ? [['ledger_getRewards'], ['ledger_getProofBlocks', [4]]] : []])
     const wasSilent = isSilent()
     isWaiting = false
     silentTicks = 0
@@ -151,13 +171,14 @@ export default async function (root) {
     if (warnings.textContent != texts.join('')) fill(warnings, texts.map(text => h('p.notice.bad', {}, text)))
     fill(summary, figures(status, samples, health))
     fill(plots, charts(samples))
-    rules.update(alerts.map(alert => [
-      { text: alert.name, element: h('span', { title: alert.rule }, capital(alert.name.replaceAll('_', ' '))) },
-      alert.firing ? state('firing', 'bad') : state('ok', 'good')]))
+    const silent = alerts.filter(alert => !alert.firing).map(alert => alert.name.replaceAll('_', ' '))
+    quiet.textContent = silent.length == alerts.length ? `All ${silent.length} alerts are quiet.` : `The other ${silent.length} alerts are quiet.`
+    quiet.title = capital(silent.join(', '))
     unlock.hidden = Boolean(details)
     for (const part of [lanes, members, rewards, evidence, mempool, blocks]) part.hidden = !details
+    proved.hidden = !details || status.application != 'ledger'
     if (!details) return
-    const [validators, headers, waiting, events, proofs, ledger] = details
+    const [validators, headers, waiting, events, proofs, ledger, proofBlocks] = details
     lanes.add(events, status.follows ? [{ replica: status.replica, standing: 'voting' }] : health.members, status, wasSilent)
     const power = validators.reduce((sum, validator) => sum + validator.power, 0)
     members.update(validators.map(({ replica, name, address, power: own }) => [
@@ -168,6 +189,7 @@ export default async function (root) {
     mempool.update(waiting.transactions.map(request => [digest(request.digest), digest(request.client), request.operations, request.bytes]))
     if (!proofs) return
     evidence.update(proofs.map(proof => [name(proof.replica), proof.fault, digest(proof.proof)]))
+    if (proofBlocks) proved.show(proofBlocks)
     rewards.update(ledger?.validators.map(validator =>
       [name(validator.replica), tokens(validator.stake), tokens(validator.earned), tokens(validator.slashed), share(validator.accuracy)]) ?? [])
   }

@@ -12,6 +12,11 @@ extension NodeService {
     ]
   }
 
+  /// The latest blocks that this node has executed, oldest first, with the requests that ran.
+  public var recentBlocks: [(height: SequenceNumber, requests: [Request])] {
+    history { $0.blocks.map { (height: $0.header.height, requests: $0.requests) } }
+  }
+
   private var height: RPCMethod.Parameter {
     .init("height", .count, default: .null, "the block's number; by default the latest")
   }
