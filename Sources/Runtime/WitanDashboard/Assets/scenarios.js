@@ -7,17 +7,23 @@ import { field, problems, table } from './widgets.js'
 const examples = {
   'Leader crashes': `# The leader crashes
 blocks 40
+application ledger
+judge real
 latency uniform:15ms..25ms
 
 1s..3s crash 0
 `,
   'Healthy': `# Four correct replicas
 blocks 20
+application ledger
+judge real
 latency uniform:15ms..25ms
 `,
   'Crash and partition': `# The leader crashes, then the network splits.
 replicas 4
 blocks 60
+application ledger
+judge real
 latency uniform:10ms..50ms
 
 1s..3s crash 0
@@ -26,6 +32,8 @@ latency uniform:10ms..50ms
   'Byzantine leader': `# The first leader signs two blocks for one sequence number.
 replicas 7
 blocks 30
+application ledger
+judge real
 
 adversary equivocating-leader on 0
 1s..2s crash 5
@@ -33,6 +41,8 @@ adversary equivocating-leader on 0
   'Fork to shrink': `# Two of four replicas are Byzantine: one more than is tolerated.
 replicas 4
 blocks 10
+application ledger
+judge real
 loss 0.01
 
 adversary equivocating-leader on 0,1
