@@ -35,10 +35,17 @@ class Cluster:
         self.test.addCleanup(lambda: (process.terminate(), process.communicate()))
         return process
 
-    def run(self, line, code=0, network="--cluster net"):
+    def complete(self, line, code, network="--cluster net"):
         done = subprocess.run([WITAN, *f"{line} {network} --json".split()], cwd=self.folder, capture_output=True, text=True)
         self.test.assertEqual(done.returncode, code, done.stderr)
+        return done
+
+    def run(self, line, code=0, network="--cluster net"):
+        done = self.complete(line, code, network)
         return done.stderr if code else json.loads(done.stdout.splitlines()[-1])
+
+    def rows(self, line, code=0):
+        return list(map(json.loads, self.complete(line, code).stdout.splitlines()))
 
     def call(self, name, method):
         headers = {"Authorization": "Bearer " + (self.folder / "net/token").read_text().strip()}
@@ -118,9 +125,9 @@ class Ledger(unittest.TestCase):
         (net.folder / "claim.smt2").write_text("(assert false)")
         sizes = []
         for trust in "", "--trust recent":
-            net.run(f"ledger prove claim.smt2 {trust}")
-            net.run(f"client verify claim.smt2.receipt --claim claim.smt2 {trust}")
-            sizes.append((net.folder / "claim.smt2.receipt").stat().st_size)
+            receipt = net.run(f"ledger prove claim.smt2 {trust}")["receipt"]
+            net.run(f"client verify {receipt} claim.smt2 {trust}")
+            sizes.append((net.folder / receipt).stat().st_size)
         self.assertTrue(sizes[1] < 3_000 < 7_000 < sizes[0], sizes)
 
     def test_transitions_and_attribution(self):
@@ -137,9 +144,50 @@ class Ledger(unittest.TestCase):
         self.assertIn("already attributed", net.run(attribute, code=2))
         wait_for(is_certified)
         made = net.run("ledger transition backup net/r0/data changes")
-        self.assertGreater(net.run(f"ledger verify changes --root {made['root']}", network="")["changes"], 5)
-        net.run(f"ledger verify changes --root {made['before']}", code=1, network="")
+        self.assertGreater(net.run(f"client verify changes --root {made['root']}")["changes"], 5)
+        net.run(f"client verify changes --root {made['before']}", code=1)
         net.run("ledger transition net/r0/data backup changes", code=2)
+
+    def theorems(self, net, count):
+        for number in range(count):
+            (net.folder / f"{number}.smt2").write_text(f"(declare-const x Int)(assert (> x {number}))(assert (< x 0))")
+        return " ".join(f"{number}.smt2" for number in range(count))
+
+    def test_claims_share_a_block_and_failures_cost_the_others_nothing(self):
+        net = Cluster(self, "--application ledger", 4)
+        balance = lambda: net.run("ledger balance")["balance"]
+        files, before = self.theorems(net, 100), balance()
+        (net.folder / "false.smt2").write_text("(declare-const x Int)(assert (= x 7))")
+        (net.folder / "broken.smt2").write_text("(assert true)\n(assert")
+        *proved, false, broken = net.rows(f"ledger prove false.smt2 broken.smt2 {files} 0.smt2", code=1)
+        self.assertEqual([row["verdict"] for row in proved], ["proved"] * 100)
+        self.assertEqual(false["reason"], "its assertions can all hold: x = 7")
+        self.assertIn("line 2", broken["reason"])
+        self.assertEqual(before - balance(), sum(row["cost"] for row in proved))
+        [receipt] = {row["receipt"] for row in proved}
+        shown = net.rows(f"client verify {receipt} {files}")[0]
+        self.assertEqual((len(shown["claims"]), shown["block"]), (100, proved[0]["block"]))
+        self.assertGreaterEqual(len(shown["signers"]), 3)
+        net.rows(f"client verify {receipt} false.smt2", code=1)
+        # The members refuse the false claim themselves, and prove its neighbours.
+        files, before = self.theorems(net, 104), balance()
+        rows = net.rows(f"ledger prove --unchecked false.smt2 {files}", code=1)
+        self.assertEqual([row["verdict"] for row in rows], ["refuted"] + ["proved"] * 104)
+        self.assertEqual(before - balance(), sum(row["cost"] for row in rows[:1] + rows[-4:]))
+        net.rows(f"client verify {rows[1]['receipt']} 0.smt2")
+
+    def test_interruptions_cost_nothing(self):
+        net = Cluster(self, "--application ledger", 4)
+        files, before = self.theorems(net, 500), net.run("ledger balance")["balance"]
+        for receipts in 1, 4:
+            process = net.start(f"ledger prove {files} --cluster net --json")
+            while process.poll() is None and len(list(net.folder.glob("*.receipt"))) < receipts:
+                time.sleep(0.01)
+            process.send_signal(signal.SIGINT)
+            verdicts = [json.loads(line)["verdict"] for line in process.stdout]
+            self.assertEqual((len(verdicts), verdicts[0], verdicts[-1]), (500, "proved", "open"))
+        rows = net.rows(f"ledger prove {files}")
+        self.assertEqual(before - net.run("ledger balance")["balance"], sum(row["cost"] for row in rows))
 
     def test_padding_mints_nothing(self):
         net = Cluster(self, "--application ledger", 4)

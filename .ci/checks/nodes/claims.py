@@ -286,10 +286,10 @@ def registry(network):
             ("is too large", "(assert false)".ljust(1 << 18), "request-byte-limit"), ("is too slow", budget(1_000) + slow(15), ""),
             ("exceeds its budget", budget(100) + typical(), ""), ("has too high a budget", budget(10**9) + typical(), "claim-budget")]:
         result, cost = prove(saved(unfit))
-        goal("wasn't sent" in result.stderr and reason in result.stderr and cost == 0, f"a claim that {name} costs {cost:.3f}")
+        goal(result.returncode == 1 and reason in result.stdout and cost == 0, f"a claim that {name} costs {cost:.3f}")
     for name, statement, status in [("accepts the claim", script, 0), ("accepts other names", script.replace("left", "first"), 0),
                                     ("refuses another statement", typical(), 1)]:
-        result = witan("client", "--genesis", "genesis", "verify", file + ".receipt", "--claim", saved(statement), check=False)
+        result = witan("client", "--genesis", "genesis", "verify", first.stdout.split()[-1], saved(statement), check=False)
         goal(result.returncode == status, f"verify {name}")
 
 

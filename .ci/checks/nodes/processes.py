@@ -16,9 +16,9 @@ PORTS = iter(random.sample(range(10_000, 30_000), 20_000))
 CLAIMS = sorted((Path(__file__).parents[3] / "Tests/Examples/Claims").glob("0*.smt2"))
 
 
-def witan(*arguments, code=0):
+def witan(*arguments, code=0, folder=None):
     """Runs a command, and returns its JSON."""
-    done = subprocess.run([WITAN, *map(str, arguments), "--json"], capture_output=True, text=True, timeout=120)
+    done = subprocess.run([WITAN, *map(str, arguments), "--json"], cwd=folder, capture_output=True, text=True, timeout=120)
     assert done.returncode == code, done.stderr
     return json.loads(done.stdout.splitlines()[0]) if done.stdout else done.stderr
 
@@ -127,4 +127,4 @@ class Network:
         return witan("client", *self.known, *words)
 
     def prove(self, claim):
-        return witan("ledger", *self.known, "--key", self.owner, "prove", shutil.copy(claim, self.folder))
+        return witan("ledger", *self.known, "--key", self.owner, "prove", shutil.copy(claim, self.folder), folder=self.folder)

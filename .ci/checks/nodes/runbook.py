@@ -233,7 +233,7 @@ def recover(survivors):
 
 def lost_quorum():
     if application == "ledger":
-        r0.run("echo '(assert false)' >claim; witan ledger $net --key owner.key prove claim; mv claim.receipt receipt")
+        r0.run("echo '(assert false)' >claim; witan ledger $net --key owner.key prove claim; mv block-*.receipt receipt")
     else:
         r0.run(write_command("receipted") + " --receipt receipt")
     each([r1, r2], "systemctl stop witan; rm --recursive data")

@@ -63,8 +63,8 @@ class Ledger(unittest.TestCase):
         self.assertTrue(witan("client", "audit", file, "--genesis", self.network.genesis)["valid"])
         proof = self.node.call("ledger_getAccount", self.transaction["client"])["proof"]
         file.write_bytes(bytes.fromhex(proof["proof"][2:]))
-        witan("ledger", "verify", file, "--root", proof["root"][2:])
-        witan("ledger", "verify", file, "--root", "1" * 64, code=1)
+        for root, code in (proof["root"][2:], 0), ("1" * 64, 1):
+            witan("client", "verify", file, "--genesis", self.network.genesis, "--root", root, code=code)
 
     def test_validators_are_paid(self):
         paid = [validator for validator in self.node.call("ledger_getRewards")["validators"] if float(validator["earned"]) > 0]

@@ -81,8 +81,6 @@ extension Preparation {
     Preparation(
       for: "transition backup", "witan node backup net/r0/data backup",
       "witan ledger --cluster net transfer net/r1/key 1 && sleep 1"),
-    Preparation(
-      for: "verify changes", "witan ledger --cluster net transition backup net/r0/data changes"),
     Preparation(for: "attribute", "witan ledger --cluster net prove a.smt2"),
     Preparation(
       for: "audit a.block", rpc, #"rpc '{"method": "node_getCertificate", "params": [1]}' |"#,

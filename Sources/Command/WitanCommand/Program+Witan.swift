@@ -26,7 +26,7 @@ extension Program {
       NewCommand.command,
     ]
       + BuiltInNetwork.commands(
-        addingToClient: StoreCommands.all, theorem: LedgerApplication.theorem) + [
+        addingToClient: StoreCommands.all, files: LedgerApplication.files) + [
         LedgerCommand.command,
         RollupCommand.command,
         SlashCommand.command,

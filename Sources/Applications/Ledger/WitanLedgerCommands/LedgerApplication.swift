@@ -23,10 +23,12 @@ package enum LedgerApplication: NodeApplication {
     "term", \.self, .duration(.seconds(1)...Micros.seconds(86_400)),
     "least time between a new ledger's changes of members (default: 60m)")
 
-  package static let theorem = ReceiptTheorem(of: name) { operation in
-    guard case .prove(let signed)? = try? LedgerOperation(decoding: operation) else { return nil }
-    return signed.claim.theorem
-  }
+  package static let files = ApplicationFiles(
+    of: name,
+    claim: { operation in
+      guard case .prove(let signed)? = try? LedgerOperation(decoding: operation) else { return nil }
+      return signed.claim
+    }, facts: LedgerReport.facts(ofProof:on:under:_:))
 
   package static func genesis(
     from draft: GenesisDraft, owner: PublicKey, term: Micros? = nil

@@ -14,7 +14,7 @@ extension LedgerCommand {
   static let transition: Command = .client(
     "transition", "prove what has changed between two certified states",
     discussion: [
-      "With witan ledger verify, anyone can check that the changes lead from one root to the other, and conserve the total value."
+      "With witan client verify, anyone can check that the changes lead from one root to the other, and conserve the total value."
     ],
     options: Folders(),
     parameters: [

@@ -9,7 +9,6 @@ package enum LedgerCommand {
   struct Options: Sendable {
     var subject: String?
     var amount: Amount?
-    var root: Digest?
   }
 
   package static let command: Command = Command(
@@ -20,7 +19,7 @@ package enum LedgerCommand {
     ],
     subcommands: [
       show, balance, transfer, stake, unstake, ClaimSubmission.command, attribute, report,
-      transition, verify,
+      transition,
     ])
 
   private static let show: Command = .client(
@@ -95,26 +94,6 @@ package enum LedgerCommand {
     }
     try await client.submit(.convict(evidence))
     return try await client.facts(of: evidence.culprit)
-  }
-
-  private static let verify = Command(
-    "verify", .run, "check the proof of a record or a transition", options: Options(),
-    parameters: [
-      .operand(\.subject, .file, isRequired: true, "the proof"),
-      .option("root", \.root, .hexadecimal("ROOT"), "trusted root; default: the one in the file"),
-    ],
-    examples: [
-      Example("witan ledger verify changes", "checks a transition"),
-      Example("witan ledger verify changes --json", "prints the result as JSON"),
-    ]
-  ) { options, output in
-    let bytes = try TextFile.readBytes(options.subject ?? "", limit: 1 << 30)
-    do { try LedgerReport.verify(proof: bytes, under: options.root, output) } catch {
-      output.warning("the proof is invalid: \(error)")
-      output.record(["valid": false, "reason": "\(error)"])
-      return .bad
-    }
-    return .success
   }
 
   static func amount(isRequired: Bool) -> Parameter<Options> {
@@ -193,19 +172,4 @@ extension ValueKind where Value == Amount {
       }
       return Amount(units)
     }, format: \.description)
-}
-
-extension ValueKind where Value: FixedBytes {
-  /// Bytes in hexadecimal.
-  static func hexadecimal(_ placeholder: String) -> ValueKind {
-    ValueKind(
-      placeholder: placeholder,
-      parse: { (text) throws(Diagnostic) in
-        if let value = Value(hex: text) { return value }
-        throw Diagnostic(
-          "has the wrong length or isn't hexadecimal",
-          remedy: "give \(2 * Value.byteCount) hexadecimal digits")
-      },
-      format: { $0.hex })
-  }
 }

@@ -68,24 +68,23 @@ struct LedgerReport {
 
   // MARK: Proofs
 
-  /// Verifies a proof under a trusted root, or under the root that the proof names.
-  static func verify(proof bytes: [UInt8], under root: Digest?, _ output: Output) throws {
-    if bytes.first == ByteWriter.formatVersion {
-      let transition = try StateTransition(decoding: bytes)
-      try transition.check(on: transition.chain)
+  /// What a transition or the proof of a record shows, under a trusted root or the one that it
+  /// names. Nil for any other file.
+  static func facts(
+    ofProof bytes: [UInt8], on chain: Digest, under root: Digest?, _ output: Output
+  ) throws -> [Fact]? {
+    if let transition = try? StateTransition(decoding: bytes) {
+      try transition.check(on: chain)
       if let root, root != transition.after {
         throw TransitionFault.wrongRoot(claimed: root, found: transition.after)
       }
       output.note("compare both roots with certified ones")
-      return output.show([Fact.verdict("valid", true)] + transition.facts)
+      return transition.facts
     }
-    let proof = try LedgerProof(decoding: bytes)
+    guard let proof = try? LedgerProof(decoding: bytes) else { return nil }
     let record = try proof.record(under: root ?? proof.root)
     if root == nil { output.note("this is the root in the proof; give --root to check another") }
-    output.show([
-      Fact.verdict("valid", true),
-      Fact("root", .string((root ?? proof.root).hex), "root"), fact(of: record),
-    ])
+    return [Fact("root", .string((root ?? proof.root).hex), "root"), fact(of: record)]
   }
 
   private static func fact(of record: Record?) -> Fact {

@@ -11,7 +11,7 @@ package enum ClientCommand {
   }
 
   package static func command(
-    of applications: [any NodeApplication.Type], adding own: [Command], theorem: ReceiptTheorem?
+    of applications: [any NodeApplication.Type], adding own: [Command], files: ApplicationFiles?
   ) -> Command {
     let typed =
       CallCommands(applications: applications).all + RowCommands(applications: applications).all
@@ -26,7 +26,7 @@ package enum ClientCommand {
         Example("witan client schema", "describes the application's commands"),
       ],
       subcommands: typed + own + [
-        VerifyCommand.command(of: applications, theorem), AuditCommand.command, status, checkpoint,
+        VerifyCommand.command(of: applications, files), AuditCommand.command, status, checkpoint,
       ])
   }
 

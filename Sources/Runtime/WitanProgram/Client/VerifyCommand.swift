@@ -3,23 +3,26 @@ import WitanEvents
 import WitanProofs
 import WitanText
 
-/// `witan client verify`: checks proofs of rows and receipts, with nothing but the genesis.
+/// `witan client verify`: checks proofs and receipts, with nothing but the genesis.
 struct VerifyCommand: Sendable {
   private var paths: [String] = []
-  private var claim: String?
+  private var root: Digest?
 
   static func command(
-    of applications: [any NodeApplication.Type], _ theorem: ReceiptTheorem?
+    of applications: [any NodeApplication.Type], _ files: ApplicationFiles?
   ) -> Command {
-    let claim = Parameter<Self>.option(
-      "claim", \.claim, .file, "SMT-LIB file whose statements a ledger's receipts must prove")
+    let root = Parameter<Self>.option(
+      "root", \.root, .digest, "trusted root of a ledger's proof; default: the one in the file")
+    let ledgers = [
+      "For a ledger, it also checks transitions and proofs of records. If you add files that end in .smt2, the receipts must prove their claims."
+    ]
     return .client(
       "verify", "check proofs and receipts, and print what they show",
       discussion: [
         "It needs no node. Exits with 1 if a file is invalid, or is the receipt of a refused command."
-      ], options: Self(),
-      parameters: [.operands(\.paths, .file, atLeastOne: true, "files from prove or --receipt")]
-        + (theorem == nil ? [] : [claim]),
+      ] + (files == nil ? [] : ledgers), options: Self(),
+      parameters: [.operands(\.paths, .file, atLeastOne: true, "proofs and receipts")]
+        + (files == nil ? [] : [root]),
       network: ClientOptions.offline,
       examples: [
         Example(
@@ -29,52 +32,77 @@ struct VerifyCommand: Sendable {
     ) { own, options, output in
       let application = try applications.find(for: options.genesisAlone())
       // Other applications execute the same bytes without judging them.
-      if own.claim != nil, let theorem, application.name != theorem.application {
+      let files = files?.application == application.name ? files : nil
+      let claimPaths = own.paths.filter(isClaim)
+      guard files != nil || claimPaths.isEmpty && own.root == nil else {
         throw Diagnostic(
-          "--claim: this network isn't a \(theorem.application)", remedy: "give the genesis of one")
+          "\(claimPaths.first?.quotedPath ?? "--root") is for a ledger, and this network isn't one",
+          remedy: "give the genesis of a ledger")
       }
-      let (receipts, areValid) = try own.checkFiles(of: application, options, output)
-      guard let path = own.claim, let theorem else {
-        return try areValid && receipts.allSatisfy { try $0.hasSucceeded } ? .success : .bad
+      let (proved, areGood) = try own.checkFiles(of: application, files, options, output)
+      let areProved = try report(claimsOf: claimPaths, among: proved, output)
+      for (expectation, hint) in hints
+      where proved.contains(where: { $0.expectation.finding == expectation.finding }) {
+        output.note(hint)
       }
-      return try report(claimsOf: path, in: receipts, theorem, output) && areValid ? .success : .bad
+      return areProved && areGood ? .success : .bad
     }
   }
 
-  /// Prints what each file shows. An invalid one shows nothing.
+  /// What a reader may conclude from each kind of claim.
+  private static let hints: [(Claim.Expectation, String)] = [
+    (
+      .unsatisfiable,
+      "a contradiction proves the goal that a claim has negated, unless its assumptions alone are impossible; --json has the whole scripts"
+    ),
+    (
+      .satisfiable(witness: []),
+      "assertions that can all hold have a solution; that proves nothing about all values"
+    ),
+  ]
+
+  private static func isClaim(_ path: String) -> Bool { path.hasSuffix(".smt2") }
+
+  /// What a valid file shows.
+  private struct Content {
+    let facts: [Fact]
+    var claims: [Claim] = []
+    var isRefusal = false
+  }
+
+  /// Prints what each file shows, and returns the claims that they prove. An invalid one shows nothing.
   private func checkFiles(
-    of application: any NodeApplication.Type, _ options: ClientOptions, _ output: Output
-  ) throws -> (receipts: [Receipt], areValid: Bool) {
-    var receipts: [Receipt] = []
-    var areValid = true
-    for (number, path) in paths.enumerated() {
-      let bytes = try TextFile.readBytes(path, limit: 1 << 28)
+    of application: any NodeApplication.Type, _ files: ApplicationFiles?, _ options: ClientOptions,
+    _ output: Output
+  ) throws -> (proved: [Claim], areGood: Bool) {
+    var proved: [Claim] = []
+    var areGood = true
+    for (number, path) in paths.filter({ !Self.isClaim($0) }).enumerated() {
+      let bytes = try TextFile.readBytes(path, limit: 1 << 30)
       var client = try options.lightClient()
-      var facts: [Fact]
+      var content: Content?
+      var fault = "it is neither a proof nor a receipt"
       do {
         if let proof = try? RowProof(decoding: bytes) {
-          facts = try [.verdict("valid", true)] + Self.facts(of: proof, in: application, &client)
+          let facts = try Self.facts(of: proof, in: application, &client)
+          content = Content(facts: [.verdict("valid", true)] + facts)
         } else if let receipt = try? Receipt(decoding: bytes) {
           try client.verify(receipt)
-          facts = try Self.facts(of: receipt, in: application)
-          receipts.append(receipt)
-        } else {
-          facts = [
-            .verdict("valid", false),
-            Fact("fault", "it is neither a proof nor a receipt", "reason"),
-          ]
-          areValid = false
+          content = try Self.content(of: receipt, in: application, files)
+        } else if let facts = try files?.facts(bytes, options.genesisAlone().digest, root, output) {
+          content = Content(facts: [.verdict("valid", true)] + facts)
         }
-      } catch let error where !(error is Diagnostic) {
-        facts = [
-          .verdict("valid", false), Fact("fault", .string(try options.explain(error)), "reason"),
-        ]
-        areValid = false
-      }
+      } catch let error where !(error is Diagnostic) { fault = try options.explain(error) }
+      let facts = content?.facts ?? [.verdict("valid", false), Fact("fault", "\(fault)", "reason")]
       if number > 0 { output.line() }
       output.show([Fact("file", .string(path), "file")] + facts)
+      areGood = areGood && content?.isRefusal == false
+      guard let claims = content?.claims, !claims.isEmpty else { continue }
+      output.line()
+      output.table(TextTable(records: claims.map(\.facts)))
+      proved += claims
     }
-    return (receipts, areValid)
+    return (proved, areGood)
   }
 
   private static func facts(
@@ -93,11 +121,26 @@ struct VerifyCommand: Sendable {
     return TableView(layout: layout, application: application).facts(of: proved, in: range)
   }
 
-  private static func facts<Kind: NodeApplication>(
-    of receipt: Receipt, in _: Kind.Type
-  ) throws -> [Fact] {
+  /// A quorum has judged each claim of a request that was executed, whatever the result.
+  private static func content<Kind: NodeApplication>(
+    of receipt: Receipt, in _: Kind.Type, _ files: ApplicationFiles?
+  ) throws -> Content {
     func list(_ key: String, _ title: String, _ values: [JSON]) -> [Fact] {
       [Fact(key, .array(values))] + values.map { .text(title, $0.harmlessText) }
+    }
+    let signers = receipt.replies.map(\.signer).sorted().map { "\($0)" }
+    let origin = [
+      Fact("block", .unsigned(receipt.sequence.rawValue), "block"),
+      Fact("signers", .strings(signers), "signed by", signers.listed(by: "and")),
+      Fact("client", .string(receipt.request.client.hex), "client"),
+    ]
+    let operations = receipt.request.operations
+    let claims = operations.compactMap { files?.claim($0) }
+    let shown = claims.isEmpty ? [] : [Fact("claims", .array(claims.map(\.facts.json)))]
+    if !claims.isEmpty, claims.count == operations.count {
+      let summary = "a quorum has accepted each claim below as proved"
+      let facts = [Fact("valid", true), .text("proves", summary, .good)] + origin + shown
+      return Content(facts: facts, claims: claims)
     }
     let hasSucceeded = try receipt.hasSucceeded
     var replies: [JSON] = []
@@ -113,40 +156,51 @@ struct VerifyCommand: Sendable {
       case .rolledBack: break
       }
     }
-    let heading = [
+    var facts = [
       Fact("valid", true),
       Fact(
         "succeeded", .bool(hasSucceeded), "proves",
         hasSucceeded ? "the call succeeded" : "the call was REFUSED",
         hasSucceeded ? .good : .bad),
-      Fact("block", .unsigned(receipt.sequence.rawValue), "block"),
-      Fact("client", .string(receipt.request.client.hex), "client"),
     ]
-    let commands = receipt.request.operations.map { JSON(cbor: $0, of: Kind.App.Command.self) }
-    return heading + list("commands", "command", commands) + list("replies", "reply", replies)
-      + refusal
+    let commands = operations.map { JSON(cbor: $0, of: Kind.App.Command.self) }
+    facts += origin + list("commands", "command", commands)
+    facts += list("replies", "reply", replies) + refusal + shown
+    return Content(facts: facts, claims: claims, isRefusal: !hasSucceeded)
   }
 
-  /// A quorum has judged each claim of a request that was executed, whatever the result.
+  /// Prints whether the statement of each claim in the files is among the proved ones.
   private static func report(
-    claimsOf path: String, in receipts: [Receipt], _ theorem: ReceiptTheorem, _ output: Output
+    claimsOf paths: [String], among proved: [Claim], _ output: Output
   ) throws -> Bool {
-    let theorems = receipts.flatMap(\.request.operations).compactMap(theorem.digest)
-    let claims = try GivenClaim.readValid(path, budget: Claim.defaultBudget).map {
-      (given: $0, isProved: theorems.contains($0.file.claim.theorem))
-    }
+    guard !paths.isEmpty else { return true }
+    let theorems = Set(proved.map(\.theorem))
+    let claims = try paths.flatMap { try GivenClaim.readValid($0, budget: Claim.defaultBudget) }
+      .map { (given: $0, isProved: theorems.contains($0.file.claim.theorem)) }
     output.line()
     output.show(
-      claims.map { given, isProved in
-        [
-          Fact("claim", .string(given.name), "claim"),
-          Fact(
-            "expected", .string(given.file.claim.expectation == .unsatisfiable ? "unsat" : "sat"),
-            "statement"),
-          .verdict("proved", isProved),
+      claims.map { given, isProved -> [Fact] in
+        let finding =
+          isProved ? given.file.claim.expectation.finding : "nothing: none has this claim"
+        return [
+          Fact("claim", .string(given.name), "your file"),
+          Fact("proved", .bool(isProved), "the receipts show", finding, isProved ? .good : .bad),
         ]
       })
     return claims.allSatisfy(\.isProved)
+  }
+}
+
+extension Claim {
+  /// The author chooses the title, so the table also quotes the script.
+  fileprivate var facts: [Fact] {
+    [
+      Fact("title", .string(title), "title", title.harmless),
+      Fact("finding", .string(expectation.finding), "shown"),
+      Fact(
+        "script", .string(String(decoding: script, as: UTF8.self)), "ends with",
+        lastAssertion.harmless),
+    ]
   }
 }
 
@@ -181,14 +235,35 @@ extension TableView {
   }
 }
 
-/// How to find the theorem that a receipt proves, for an application whose commands contain claims.
-package struct ReceiptTheorem: Sendable {
+extension ValueKind where Value == Digest {
+  fileprivate static var digest: ValueKind {
+    ValueKind(
+      placeholder: "ROOT",
+      parse: { (text) throws(Diagnostic) in
+        if let value = Digest(hex: text) { return value }
+        throw Diagnostic(
+          "has the wrong length or isn't hexadecimal", remedy: "give 64 hexadecimal digits")
+      },
+      format: { $0.hex })
+  }
+}
+
+/// What `witan client verify` must know of an application with claims and proofs of its own.
+package struct ApplicationFiles: Sendable {
+  /// Returns what a proof shows, or nil if the bytes aren't one. Throws if it is invalid.
+  package typealias Check =
+    @Sendable (_ bytes: [UInt8], _ chain: Digest, _ root: Digest?, Output) throws -> [Fact]?
+
   let application: String
   /// Nil for an operation without a claim.
-  let digest: @Sendable (_ operation: [UInt8]) -> Digest?
+  let claim: @Sendable (_ operation: [UInt8]) -> Claim?
+  let facts: Check
 
-  package init(of application: String, digest: @escaping @Sendable ([UInt8]) -> Digest?) {
+  package init(
+    of application: String, claim: @escaping @Sendable ([UInt8]) -> Claim?, facts: @escaping Check
+  ) {
     self.application = application
-    self.digest = digest
+    self.claim = claim
+    self.facts = facts
   }
 }

@@ -46,14 +46,14 @@ extension NetworkOptions {
   }
 
   package static func commands(
-    addingToClient own: [Command] = [], theorem: ReceiptTheorem? = nil
+    addingToClient own: [Command] = [], files: ApplicationFiles? = nil
   ) -> [Command] {
     [
       KeygenCommand.command,
       NetworkCommand.command(of: applications, creatingWith: GenesisCommand<Self>.command),
       NodeCommand.command(of: applications, hasAdversaries: hasAdversaries),
       ClusterCommand<Self>.command,
-      ClientCommand.command(of: applications, adding: own, theorem: theorem),
+      ClientCommand.command(of: applications, adding: own, files: files),
     ]
   }
 }

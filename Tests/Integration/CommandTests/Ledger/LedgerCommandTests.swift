@@ -14,11 +14,18 @@ struct LedgerCommandTests {
     let (state, file) = (try Ledger(LedgerGenesis()).state, folder.path("proof"))
     var proof = try LedgerProof(of: .supply, in: state).encoded
     try TextFile.write(proof, to: file)
-    #expect(ledger("verify \(file) --root \(try state.root.hex)").code == .success)
-    #expect(ledger("verify \(file) --root \(String(repeating: "1", count: 64))").code == .bad)
+    let (key, genesis) = (folder.path("key"), folder.path("genesis"))
+    _ = Session(line: "keygen --out \(key)")
+    _ = Session(
+      line: "network create --keys \(key) --application ledger --owner \(key) --out \(genesis)")
+    func verify(under root: String) -> Session {
+      Session(line: "client --genesis \(genesis) verify \(file) --root \(root)")
+    }
+    #expect(try verify(under: state.root.hex).code == .success)
+    #expect(verify(under: String(repeating: "1", count: 64)).code == .bad)
     proof[proof.count - 9] ^= 1
     try TextFile.write(proof, to: file)
-    #expect(ledger("verify \(file)").errors.contains("the proof is invalid"))
+    #expect(try verify(under: state.root.hex).code == .bad)
   }
 
   @Test(arguments: [

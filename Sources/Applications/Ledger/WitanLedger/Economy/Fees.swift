@@ -36,7 +36,7 @@ public struct Fees: Equatable, Sendable, Codable {
 
   /// The part of a deposit that a proved claim costs: the price of its difficulty, but at least a
   /// tenth, because Z3 doesn't count all of its work.
-  func cost(ofDifficulty difficulty: UInt64, deposit: Amount) -> Amount {
+  public func cost(ofDifficulty difficulty: UInt64, deposit: Amount) -> Amount {
     min(deposit, max(price(of: difficulty), deposit.share(1, of: 10)))
   }
 

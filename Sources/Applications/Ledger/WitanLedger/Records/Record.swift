@@ -115,7 +115,7 @@ extension Record? {
   public var seating: Seating {
     if case .seating(let seating) = self { seating } else { Seating() }
   }
-  var deposit: Deposit? { if case .deposit(let deposit) = self { deposit } else { nil } }
+  public var deposit: Deposit? { if case .deposit(let deposit) = self { deposit } else { nil } }
   public var theorem: Theorem? { if case .theorem(let theorem) = self { theorem } else { nil } }
   var verdicts: [SignedOutcome] { if case .verdicts(let all) = self { all.verdicts } else { [] } }
   public var supply: Supply { if case .supply(let supply) = self { supply } else { Supply() } }
