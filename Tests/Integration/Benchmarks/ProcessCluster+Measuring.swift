@@ -36,6 +36,21 @@ extension ProcessCluster {
     }
   }
 
+  /// The processor seconds of a node and of its child processes, running or ended.
+  func processorTime(of index: Int) -> Double {
+    guard let node = processes[index].map({ "\($0.id)" }) else { return 0 }
+    let ids = (try? FileManager.default.contentsOfDirectory(atPath: "/proc")) ?? []
+    let ticks = ids.reduce(0.0) { sum, id in
+      // After the name come the state, the parent, nine other fields, and four times.
+      let text =
+        Int(id) == nil ? nil : try? String(contentsOfFile: "/proc/\(id)/stat", encoding: .utf8)
+      let fields = text?.split(separator: ")").last?.split(separator: " ") ?? []
+      guard fields.count > 14, id == node || fields[1] == node else { return sum }
+      return fields[11...14].reduce(sum) { $0 + (Double($1) ?? 0) }
+    }
+    return ticks / Double(sysconf(Int32(_SC_CLK_TCK)))
+  }
+
   /// The size of the files in a node's data folder.
   func diskSize(of index: Int) throws -> Double {
     try FileManager.default.contentsOfDirectory(
