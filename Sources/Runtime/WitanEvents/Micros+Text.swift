@@ -52,7 +52,8 @@ extension Micros {
   public var date: String {
     let (days, second) = Int(rawValue / 1_000_000).quotientAndRemainder(dividingBy: 86_400)
     // The Gregorian calendar repeats after 400 years, which have 146,097 days.
-    var (year, day) = (1_970 + days / 146_097 * 400, days % 146_097)
+    var year = 1_970 + days / 146_097 * 400
+    var day = days % 146_097
     var february: Int { year % 4 == 0 && (year % 100 != 0 || year % 400 == 0) ? 29 : 28 }
     while day >= 337 + february {
       day -= 337 + february

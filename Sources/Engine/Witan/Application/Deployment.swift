@@ -36,7 +36,8 @@ public struct Deployment: Sendable {
   package private(set) var alarmProblem: String?
   /// Lets a simulation pass through years of the application's time in seconds.
   package var timeScale: TimeScale?
-  /// Is told which command or alarm is running. Nil unless another thread watches the execution.
+  /// A callback that receives each command or alarm when it begins to run, so that another thread
+  /// can name one that hangs. Nil unless a thread watches the execution.
   package var observer: Activity.Observer?
 
   /// Creates the first state of a network that begins with a revision, by default the latest one.

@@ -66,6 +66,7 @@ public struct Claim: Hashable, Sendable {
   public static let titleBytes = 256
   /// The maximum size of a script, and of a witness.
   public static let scriptBytes = ScriptBounds.bytes
+  /// The maximum size of the application's own data in a claim.
   public static let attachmentBytes = 32 << 10
   /// The default budget of solver steps, which lets Z3 work for a few tenths of a second.
   public static let defaultBudget: UInt32 = 1_000_000
