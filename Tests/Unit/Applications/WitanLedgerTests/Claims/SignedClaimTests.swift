@@ -40,6 +40,16 @@ struct SignedClaimTests {
     }
   }
 
+  @Test func `an attachment has room for the most parties and spends`() throws {
+    let parties = (0..<Claim.partyLimit).map { SimulatedAuthority(seed: 1).signer(UInt64($0)) }
+    let spends = (0..<Claim.spendLimit).map {
+      Spend(owner: author.publicKey, thing: SHA256.hash(Array("\($0)".utf8)))
+    }
+    let claim = try Claim("a", script: [], parties: parties.map(\.publicKey), spends: spends)
+    let signed = SignedClaim(claim, author: author, parties: parties)
+    #expect(try SignedClaim(decoding: signed.encoded).claim.spends == spends.sorted())
+  }
+
   @Test func `a changed byte results in another claim or an error`() throws {
     let bytes = try sample().encoded
     let digest = try sample().digest
