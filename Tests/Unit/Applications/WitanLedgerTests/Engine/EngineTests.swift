@@ -1,7 +1,8 @@
 import Testing
-import Witan
 import WitanCrypto
 import WitanLedger
+
+@testable import Witan
 
 struct EngineTests {
   @Test("A certified read proves a record or its absence, and rejects other answers")
@@ -62,6 +63,11 @@ struct EngineTests {
       outcome = try fetch(pages)
     }
     var target = HostedApplication(try Bank().ledger.deployment)
+    // Without its pages, the state can't be installed, and the present one keeps its deadline.
+    target.update { $0.reader = PageReader(MemoryPages(), isHosted: true) }
+    target.deadline = 7
+    let isInstalledWithoutPages = target.install(state)
+    #expect(!isInstalledWithoutPages && target.deadline == 7)
     target.update { $0.reader = PageReader(worker.pages, isHosted: true) }
     let isInstalled = target.install(state)
     #expect(isInstalled)
