@@ -47,6 +47,9 @@ struct NodeServiceTests {
 
     var client = try RPCClient(url: "http://\(try #require(service.address))")
     client.token = http.token
+    #expect(
+      try client.call("node_getStatus")["requestLifetime"]?.unsigned
+        == genesis.parameters.requestLifetime)
     let transfer = LedgerOperation.transfer(to: keys[2].publicKey, amount: .tokens(5), nonce: 0)
     func transaction(by key: Int, on chain: Digest) -> JSON {
       .hex(
