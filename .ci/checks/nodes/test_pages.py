@@ -249,6 +249,8 @@ class Pages(unittest.TestCase):
             mouse.down(), mouse.up()
         expect(self.selection()).to_contain_text(re.compile("digest [0-9a-f]{8}.*does next"))
         self.inspect("round")
+        # The page saves its address 150 ms after a change. Its timers fire in order, so this one waits for the click's address.
+        page.evaluate("new Promise(resolve => setTimeout(resolve, 150))")
         before, address = self.selection().text_content(), page.url
         self.chart("Timeline").press("ArrowRight")
         expect(self.selection()).not_to_have_text(before)
