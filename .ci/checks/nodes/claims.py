@@ -156,7 +156,7 @@ class User(client.Client):
         self.run(cbor({"transfer": {"to": receiver or self.key, "amount": struct.pack("<Q", units), "nonce": next(self.nonces)}}))
 
     def claim(self, script, budget=400_000):
-        claim = text(b"claim") + text(script.encode()) + struct.pack("<BIII", 0, budget, 0, 0)
+        claim = text(b"claim") + text(script.encode()) + struct.pack("<BI", 0, budget) + text(b"")
         signature = sign(self.seed, text(b"witan/1C") + self.network + self.key + claim)[1]
         prove = cbor({"prove": {"_0": claim + self.key + signature + listed([])}})
         deposit = {"commitment": sha256(b"witan/1D", self.key, prove), "amount": struct.pack("<Q", 5 * (500_000 + budget + len(script)))}
