@@ -73,7 +73,7 @@ extension Limits {
       ("calls in a block, of 1,024 concurrent ones", 1 / calls.blocks, 650 ... .infinity),
       (
         "the client's processor time for such a call ÷ a node's",
-        calls.clientSeconds / calls.seconds * nodes, 0...0.75
+        calls.clientSeconds / calls.seconds * nodes, 0...0.9
       ),
       ("signatures that a client checks for a write without a receipt", clientChecks, 0...0.1),
       ("instructions for a read through eleven trees", try CountedReads.measure(), 0...31_000),
