@@ -117,7 +117,10 @@ struct NodeTests {
     {
       try await node.read(after: block) { try $0[Guestbook.text] }
     }
-    try await NodeFixture(4).run { client, nodes in
+    // An empty block could otherwise take the number that the read waits for.
+    var parameters = Parameters()
+    parameters.certificationDelay = .zero
+    try await NodeFixture(4, parameters: parameters).run { client, nodes in
       let first = try await client.submit([1]).block
       async let text = read(nodes[0], after: first.next)
       try await Task.sleep(for: .milliseconds(100))
