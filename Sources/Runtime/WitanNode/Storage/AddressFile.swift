@@ -6,6 +6,7 @@ import WitanText
 /// find each other again after a restart of all.
 final class AddressFile {
   private let folder: String
+  private let system: any FileSystem = RealFileSystem()
   private let writer: WorkerPool
   private var saved: [SignedAddress<Address>] = []
 
@@ -16,7 +17,7 @@ final class AddressFile {
 
   /// An answer for an `AddressBook`, which ignores a damaged one.
   func read() -> [UInt8] {
-    let frame = (try? TextFile.readBytes("\(folder)/addresses", limit: 1 << 24)) ?? []
+    let frame = system.contents(of: "\(folder)/addresses", limit: 1 << 24) ?? []
     saved = (try? AddressBook<Address>.Message(decoding: frame).records) ?? []
     return frame
   }
@@ -26,9 +27,9 @@ final class AddressFile {
     guard !Set(saved).isSuperset(of: records) else { return }
     saved = records
     let frame = AddressBook<Address>.Message(isQuestion: false, records).encoded
-    writer.submit { [folder] in
+    writer.submit { [folder, system] in
       // A full disk is reported by the journal.
-      try? File.replace("\(folder)/addresses", in: folder) { try $0.write(frame, at: 0) }
+      try? system.replace("addresses", in: folder) { try $0.write(frame, at: 0) }
     }
   }
 

@@ -1,4 +1,3 @@
-import CWitanSystem
 import Witan
 import WitanText
 
@@ -11,15 +10,7 @@ extension DataFolder {
   /// run the node. A node moves a journal aside when it distrusts it; such journals are read, too,
   /// unless you exclude them.
   public func readHistory(includingDistrusted: Bool = true) throws -> Succession.Source {
-    let names = try File.names(in: path)
-    // The folder may come from another organisation. Reading a pipe would never end.
-    for name in names where ["journal", "lock"].contains(where: { name.hasPrefix($0) }) {
-      let file = "\(path)/\(name)"
-      guard (name.hasSuffix("lock") ? witan_lstat(file) : witan_stat(file)).isRegular else {
-        throw Diagnostic(
-          "it isn't a plain file", remedy: "delete it, and ask its sender why", in: file)
-      }
-    }
+    let names = try system.names(in: path)
     var records: [Journal.Record] = []
     for name in names.reversed()
     where name == "journal" || name == Self.backupName
@@ -27,31 +18,23 @@ extension DataFolder {
     {
       records += try journal(name).records.compactMap { try? Journal.Record(decoding: $0) }
     }
-    let states = names.filter { $0 == "state" }.compactMap {
-      try? SegmentStore("\(path)/\($0)", isReadOnly: true)
-    }
-    guard !records.isEmpty || !states.isEmpty else {
+    let pages = names.contains("state") ? try? openSegments(isReadOnly: true) : nil
+    guard !records.isEmpty || pages != nil else {
       throw Diagnostic(
         "it has neither a journal nor a state", remedy: "give a node's data folder, or a backup",
         in: path)
     }
-    return Succession.Source(records: records, pages: states.first ?? MemoryPages())
+    return Succession.Source(records: records, pages: pages ?? MemoryPages())
   }
 
   /// Whether a node runs on the folder.
-  package var isInUse: Bool {
-    guard let lock = try? File("\(path)/lock", WITAN_O_RDONLY) else { return false }
-    return withExtendedLifetime(lock) { !witan_lock_file(lock.descriptor, false) }
-  }
+  package var isInUse: Bool { system.isLocked(file("lock")) }
 
   /// The records up to the first damage, or a write in progress.
   package func journal(_ name: String) throws -> (records: [[UInt8]], isWhole: Bool) {
     var records: [[UInt8]] = []
     do {
-      _ = try RecordFile(reading: File("\(path)/\(name)", WITAN_O_RDONLY), isReadOnly: true) {
-        batch, _ in
-        records += batch
-      }
+      try readRecordFile(name) { records += $0 }
     } catch let error as Diagnostic where error.cause == .damage { return (records, false) }
     return (records, true)
   }
@@ -59,9 +42,10 @@ extension DataFolder {
   /// Copies the latest certified state and the blocks after it to a new folder, and returns the
   /// sequence of that state. Another process may run the node.
   public func backUp(to target: String) throws -> SequenceNumber {
-    guard try File.names(in: path).contains("journal") else {
+    guard try system.names(in: path).contains("journal") else {
       throw Diagnostic("it has no journal", remedy: "give a node's data folder", in: path)
     }
+    let backup = DataFolder(target, on: system, limits: limits)
     var copy: SegmentStore?
     // A running node deletes segments meanwhile, so the first round may lack pages of its state. Each
     // further one takes the latest state, and is short, because it copies only the new pages.
@@ -70,18 +54,16 @@ extension DataFolder {
       let state = Journal.Recovery(records.compactMap { try? Journal.Record(decoding: $0) })
         .foundation?.summary
       guard isWhole, let state else { continue }
-      if copy == nil { try Self.prepareEmpty(target) }
-      let pages = try copy ?? SegmentStore("\(target)/state")
+      if copy == nil { try backup.prepareEmpty() }
+      let pages = try copy ?? backup.openSegments()
       copy = pages
-      try SegmentStore("\(path)/state", isReadOnly: true).copyMissingPages(to: pages)
+      try openSegments(isReadOnly: true).copyMissingPages(to: pages)
       let roots = [state.applicationRoot, state.systemRoot]
       guard roots.allSatisfy({ (try? StateMap.visit($0, in: pages) { _ in }) != nil }) else {
         continue
       }
-      try File.replace("\(target)/\(Self.backupName)", in: target) {
-        _ = try RecordFile($0, with: records)
-      }
-      if let genesis { try DataFolder(target).remember(genesis) }
+      try backup.writeRecordFile(Self.backupName, with: records)
+      if let genesis { try backup.remember(genesis) }
       return state.sequence
     }
     // Without its journal, the copy is no backup, and would only keep the folder from being used again.
@@ -99,8 +81,8 @@ extension DataFolder {
     adjusting adjust: (inout Parameters) -> Void = { _ in }
   ) throws -> Genesis {
     try succession.check(application)
-    try Self.prepareEmpty(path)
-    let store = try SegmentStore("\(path)/state")
+    try prepareEmpty()
+    let store = try openSegments()
     return try write(succession, with: application, members: members, adjusting: adjust) {
       try store.write($0, deleting: [])
     }
@@ -123,17 +105,15 @@ extension DataFolder {
       bytes = 0
     }
     try store(batch)
-    try File.replace("\(path)/journal", in: path) {
-      _ = try RecordFile(
-        $0, with: [Journal.Owner(successor: genesis.digest).record] + journal.map(\.encoded))
-    }
+    try writeRecordFile(
+      "journal", with: [Journal.Owner(successor: genesis.digest).record] + journal.map(\.encoded))
     try remember(genesis)
     return genesis
   }
 
-  private static func prepareEmpty(_ path: String) throws {
-    try prepare(path)
-    guard try File.names(in: path).allSatisfy({ [".", "..", "lost+found"].contains($0) }) else {
+  func prepareEmpty() throws {
+    try prepare()
+    guard try system.names(in: path).allSatisfy({ $0 == "lost+found" }) else {
       throw Diagnostic("\(path.quotedPath) isn't empty", remedy: "give a new folder")
     }
   }

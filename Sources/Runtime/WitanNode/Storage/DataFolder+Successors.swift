@@ -1,6 +1,4 @@
-import CWitanSystem
 import Witan
-import WitanSystem
 import WitanText
 
 /// No signature leads from a network to its successor, so the author of a successor's genesis could
@@ -9,13 +7,12 @@ import WitanText
 extension DataFolder {
   /// The genesis under which the folder was last used.
   package var genesis: Genesis? {
-    guard witan_stat("\(path)/genesis").isRegular else { return nil }
-    return try? Genesis(decoding: TextFile.readBytes("\(path)/genesis", limit: 1 << 24))
+    system.contents(of: file("genesis"), limit: 1 << 24).flatMap { try? Genesis(decoding: $0) }
   }
 
   func remember(_ genesis: Genesis) throws {
     guard self.genesis != genesis else { return }
-    try File.replace("\(path)/genesis", in: path) { try $0.write(genesis.encoded, at: 0) }
+    try system.replace("genesis", in: path) { try $0.write(genesis.encoded, at: 0) }
   }
 
   /// Takes the open folder of another network over into a successor, and returns its new journal.
@@ -38,9 +35,7 @@ extension DataFolder {
         "the genesis can't be checked against this folder", remedy: Self.remedy, in: path)
     }
     guard own == successor else { throw refusal(of: successor, insteadOf: own) }
-    try File.replace("\(path)/journal.of-\(former.digest.hex.prefix(8))", in: path) {
-      _ = try RecordFile($0, with: stored)
-    }
+    try writeRecordFile("journal.of-\(former.digest.hex.prefix(8))", with: stored)
     _ = try write(succession, with: application, storing: { try write($0, deleting: []) })
     close()
     return try open()

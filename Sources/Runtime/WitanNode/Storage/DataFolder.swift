@@ -15,8 +15,20 @@ import WitanText
 /// archive-20473-1   records for audits, deleted after that day (counted from 1970)
 /// ```
 public final class DataFolder: NodeStorage {
+  /// The sizes of the files. Tests choose small ones.
+  package struct Limits: Sendable {
+    /// The journal and the archive grow by a multiple of this many bytes.
+    package var growthBytes = RecordFile.usualStep
+    /// The size from which the next part of the archive begins.
+    package var archivePartBytes = 64 << 20
+    package var archiveBytes = 16 << 30
+    package var segments = SegmentStore.Limits()
+
+    package init() {}
+  }
+
   private struct State {
-    var lock: File?
+    var lock: AnyObject?
     var journal: RecordFile?
     var memory: JournalMemory?
     /// The latest part of the archive.
@@ -24,69 +36,105 @@ public final class DataFolder: NodeStorage {
   }
 
   public let path: String
-  private let archiveBytes: Int
+  let system: any FileSystem
+  let limits: Limits
   private let state = Mutex(State())
   /// Apart from the journal, whose lock is held during a sync.
   private let pages = Mutex<SegmentStore?>(nil)
 
   /// Opens nothing yet. Beyond `archiveBytes`, the oldest records for audits are deleted early.
-  public init(_ path: String, archiveBytes: Int = 16 << 30) {
+  public convenience init(_ path: String, archiveBytes: Int = 16 << 30) {
+    var limits = Limits()
+    limits.archiveBytes = archiveBytes
+    self.init(path, on: RealFileSystem(), limits: limits)
+  }
+
+  package init(_ path: String, on system: any FileSystem, limits: Limits) {
     self.path = path
-    self.archiveBytes = archiveBytes
+    self.system = system
+    self.limits = limits
   }
 
   /// Creates the folder with an empty journal, for a key that has never been used. A node without a
   /// journal assumes that it is lost.
-  public static func create(_ path: String) throws {
-    try prepare(path)
-    guard try File.names(in: path).allSatisfy({ !$0.hasPrefix("journal") && $0 != "state" }) else {
+  public static func create(_ path: String) throws { try DataFolder(path).create() }
+
+  package func create() throws {
+    try prepare()
+    // An interrupted attempt may have left its unfinished journal.
+    let names = try system.names(in: path).filter { $0 != "journal.new" }
+    guard names.allSatisfy({ !$0.hasPrefix("journal") && $0 != "state" }) else {
       throw Diagnostic(
         "\(path.quotedPath) already has a journal or a state",
         remedy: "give each key its own folder")
     }
-    try File.replace("\(path)/journal", in: path) { _ = try RecordFile($0, with: []) }
+    try writeRecordFile("journal", with: [])
   }
 
   /// Creates the folder if it is missing. Throws if other users could change its files.
-  static func prepare(_ path: String) throws {
-    guard witan_mkdir(path, 0o700) == 0 || witan_errno() == WITAN_EEXIST,
-      case let status = witan_stat(path), status.exists
-    else {
-      throw File.failure("create", path)
-    }
-    guard status.isOwn, status.mode & 0o022 == 0 else {
+  func prepare() throws {
+    try system.makeFolder(path)
+    guard system.status(of: path)?.isWritableByOthers == false else {
       throw Diagnostic.environment(
         "other users can write to \(path.quotedPath)",
         remedy: "run the node as the folder's owner, and call chmod 700 on it")
     }
+    // Make the folder's own name durable. That is impossible if its parent can't be read.
+    try? system.syncFolder("\(path)/..")
   }
 
-  private func file(_ name: String) -> String { "\(path)/\(name)" }
+  func file(_ name: String) -> String { "\(path)/\(name)" }
+
+  /// Creates or replaces a file of records, atomically.
+  @discardableResult
+  func writeRecordFile(_ name: String, with records: [[UInt8]]) throws -> RecordFile {
+    try system.replace(name, in: path) {
+      try RecordFile($0, with: records, step: limits.growthBytes)
+    }
+  }
+
+  /// Passes on the batches of a file, up to any damage. Another process may write the file.
+  func readRecordFile(_ name: String, _ take: ([[UInt8]]) -> Void) throws {
+    guard let records = try system.open(file(name), for: .reading) else {
+      guard system.status(of: file(name)) != nil else {
+        throw File.failure("open", file(name), WITAN_ENOENT)
+      }
+      throw Diagnostic(
+        "it isn't a plain file", remedy: "delete it, and ask its sender why", in: file(name))
+    }
+    _ = try RecordFile(reading: records, isReadOnly: true) { batch, _ in take(batch) }
+  }
+
+  func openSegments(of owner: Ed25519.SecretKey? = nil, isReadOnly: Bool = false) throws
+    -> SegmentStore
+  {
+    try SegmentStore(
+      file("state"), of: owner, isReadOnly: isReadOnly, on: system, limits: limits.segments)
+  }
 
   // MARK: The journal
 
   public func open() throws -> [[UInt8]]? { try open(for: nil) }
 
   func open(for owner: Ed25519.SecretKey?) throws -> [[UInt8]]? {
-    try Self.prepare(path)
-    guard !witan_exists(file(Self.backupName)) else {
+    try prepare()
+    guard system.status(of: file(Self.backupName)) == nil else {
       throw Diagnostic(
         "it is a backup, which only witan node recover uses",
         remedy: "give an empty folder, and the node fetches the state from the others", in: path)
     }
     return try state.withLock { state in
-      let lock = try File(file("lock"), WITAN_O_RDWR | WITAN_O_CREAT)
-      guard witan_lock_file(lock.descriptor, true) else {
+      guard let lock = try system.lock(file("lock")) else {
         throw Diagnostic.environment(
           "another process uses \(path.quotedPath)", remedy: "stop it, or choose another folder")
       }
       state.lock = lock
-      try pages.withLock { $0 = try SegmentStore(file("state"), of: owner) }
-      guard witan_exists(file("journal")) else { return nil }
+      try pages.withLock { $0 = try openSegments(of: owner) }
+      guard let stored = try system.open(file("journal"), for: .writing) else { return nil }
       var records: [[UInt8]] = []
       var ends: Set<Digest> = []
       do {
-        let journal = try RecordFile(reading: File(file("journal"), WITAN_O_RDWR)) {
+        let journal = try RecordFile(reading: stored, step: limits.growthBytes) {
           records += $0
           ends.insert($1)
         }
@@ -101,12 +149,7 @@ public final class DataFolder: NodeStorage {
 
   public func close() {
     pages.withLock { $0.take() }?.close()
-    state.withLock { state in
-      // A child process that is just starting has a copy of the descriptor, and would keep the
-      // lock.
-      if let lock = state.lock { witan_unlock_file(lock.descriptor) }
-      state = State()
-    }
+    state.withLock { $0 = State() }
   }
 
   public func append(_ records: [[UInt8]]) throws -> Int {
@@ -123,38 +166,36 @@ public final class DataFolder: NodeStorage {
     try state.withLock { state in
       if state.journal == nil {
         // A journal that wasn't trusted may still have blocks that exist nowhere else.
-        try File.moveAside(file("journal"), as: "distrusted")
+        try system.moveAside(file("journal"), as: "distrusted")
       }
       if state.memory == nil { state.memory = JournalMemory(of: records.first { _ in true }) }
       if state.journal == nil { state.memory?.ends.recordLoss() }
       let old = state.journal?.chain
-      var journal: RecordFile?
-      try File.replace(file("journal"), in: path) { file in
-        let new = try RecordFile(file, with: records)
+      let journal = try system.replace("journal", in: path) { file in
+        let new = try RecordFile(file, with: records, step: limits.growthBytes)
         // The process may end before or after the new file has its name.
         state.memory?.remember([old, new.chain].compactMap(\.self), after: records, isWhole: true)
-        journal = new
+        return new
       }
       state.journal?.closeInBackground()
       state.journal = journal
-      state.memory?.remember([journal?.chain].compactMap(\.self))
-      return journal?.size ?? 0
+      state.memory?.remember([journal.chain])
+      return journal.size
     }
   }
 
   // MARK: The archive
 
   private static let day: Micros = .seconds(86_400)
-  private static let archivePartBytes = 64 << 20
 
   /// The parts of the archive, each with the day after which it is deleted.
-  private func archiveParts() throws -> [(path: String, day: UInt64, number: UInt32)] {
-    try File.names(in: path).compactMap { name in
+  private func archiveParts() throws -> [(name: String, day: UInt64, number: UInt32)] {
+    try system.names(in: path).compactMap { name in
       let words = name.split(separator: "-")
       guard words.count == 3, words[0] == "archive", let day = UInt64(words[1]),
         let number = UInt32(words[2])
       else { return nil }
-      return (file(name), day, number)
+      return (name, day, number)
     }
   }
 
@@ -162,31 +203,27 @@ public final class DataFolder: NodeStorage {
   public func archive(_ records: [[UInt8]], until end: Timestamp) throws {
     let day = end.rawValue / Self.day.rawValue
     try state.withLock { state in
-      if let part = state.archive, part.day == day, part.records.size < Self.archivePartBytes {
+      if let part = state.archive, part.day == day, part.records.size < limits.archivePartBytes {
         return try part.records.append(records)
       }
       let parts = try archiveParts()
       let today = SystemClock.timeOfDay.day
-      var room = archiveBytes - Self.archivePartBytes
+      var room = limits.archiveBytes - limits.archivePartBytes
       for part in parts.sorted(by: { $0.number > $1.number }) {
-        room -= witan_stat(part.path).size
-        if part.day < today || room < 0 { witan_unlink(part.path) }
+        room -= system.status(of: file(part.name))?.size ?? 0
+        if part.day < today || room < 0 { system.delete(file(part.name)) }
       }
       let number = UInt64(parts.map(\.number).max() ?? 0) + 1
-      var part: RecordFile?
-      try File.replace(file("archive-\(day)-\(number)"), in: path) {
-        part = try RecordFile($0, with: records)
-      }
-      state.archive = part.map { (day, $0) }
+      state.archive = (day, try writeRecordFile("archive-\(day)-\(number)", with: records))
     }
   }
 
   /// Passes on the records that an `Audit` needs, from the archive and the journal. The
   /// node may be running. Returns the problems of damaged files, which are read up to the damage.
   public func readAuditRecords(_ take: (Journal.Record) -> Void) throws -> [Diagnostic] {
-    try (archiveParts().map(\.path) + [file("journal")]).compactMap { name in
+    try (archiveParts().map(\.name) + ["journal"]).compactMap { name in
       do {
-        _ = try RecordFile(reading: File(name, WITAN_O_RDONLY), isReadOnly: true) { batch, _ in
+        try readRecordFile(name) { batch in
           for bytes in batch {
             if let record = try? Journal.Record(decoding: bytes) { take(record) }
           }

@@ -1,81 +1,95 @@
-import CWitanSystem
-import Witan
-
-/// The system calls of a ``SegmentStore``. Tests replace them, so that they can cut the power at each
-/// one.
+/// The system calls for all files of a ``DataFolder``. Tests replace them, so that they can cut the
+/// power at each one.
 package protocol FileSystem: Sendable {
   /// Does nothing if the folder exists.
   func makeFolder(_ path: String) throws
   /// Makes the names in a folder durable.
   func syncFolder(_ path: String) throws
-  /// Empty if the folder doesn't exist.
+  /// The sorted names in a folder. Throws if it doesn't exist.
   func names(in path: String) throws -> [String]
-  func create(_ path: String) throws -> any SegmentFile
-  /// Opens a file for reading. Nil if there is no plain file with this name.
-  func open(_ path: String) throws -> (any SegmentFile)?
+  /// Nil if the path leads to nothing.
+  func status(of path: String) -> FileStatus?
+
+  /// Throws if the file exists.
+  func create(_ path: String) throws -> any OpenFile
+  /// Nil if the path doesn't lead to a plain file. A folder may come from a stranger, and opening a
+  /// pipe or a device could hang.
+  func open(_ path: String, for access: FileAccess) throws -> (any OpenFile)?
+  /// Replaces the target, if it exists.
+  func rename(_ path: String, to target: String) throws
+  /// Deletes a file or an empty folder, if it can.
   func delete(_ path: String)
-  /// Renames a file to `PATH.damaged-1`, or the next number that is free.
-  func moveAside(_ path: String) throws
+
+  /// Locks a file, which is created if necessary, for as long as the result exists. Nil if it is
+  /// already locked.
+  func lock(_ path: String) throws -> AnyObject?
+  func isLocked(_ path: String) -> Bool
+}
+
+package enum FileAccess: Sendable { case reading, writing }
+
+package struct FileStatus: Sendable {
+  package var size = 0
+  /// Whether the path's last name is a symbolic link. The other properties are those of its target.
+  package var isLink = false
+  package var isWritableByOthers = false
+
+  package init(size: Int = 0) { self.size = size }
 }
 
 /// An open file. Several threads may read it while one writes.
-package protocol SegmentFile: AnyObject, Sendable {
+package protocol OpenFile: AnyObject, Sendable {
+  /// The name that errors mention.
+  var path: String { get set }
   var size: Int { get }
   /// Whether the file has lost its name, so that a restart wouldn't find it.
   var isDeleted: Bool { get }
   /// Nil unless all bytes can be read.
   func read(_ count: Int, at offset: Int) -> [UInt8]?
+  func contents() throws -> [UInt8]
   func write(_ bytes: [UInt8], at offset: Int) throws
+  /// Allocates space, and extends the file with zeros if necessary.
+  func reserve(_ range: Range<Int>) throws
+  /// Makes the bytes and the size durable. Don't try again after an error.
   func sync() throws
+  /// Closing a deleted file frees its space, which can take longer than a view time-out.
+  func closeInBackground()
 }
 
-struct RealFileSystem: FileSystem {
-  private final class OpenFile: SegmentFile, @unchecked Sendable {
-    // Unchecked: the descriptor never changes, and each call gives its own offset.
-    private let file: File
-
-    init(_ file: File) { self.file = file }
-
-    var size: Int { witan_fstat(file.descriptor).size }
-    var isDeleted: Bool { witan_fstat(file.descriptor).links == 0 }
-
-    func read(_ count: Int, at offset: Int) -> [UInt8]? {
-      let bytes = [UInt8](unsafeUninitializedCapacity: count) { bytes, filled in
-        filled = max(0, witan_pread(file.descriptor, bytes.baseAddress, count, offset))
-      }
-      return bytes.count == count ? bytes : nil
-    }
-
-    func write(_ bytes: [UInt8], at offset: Int) throws { try file.write(bytes, at: offset) }
-    func sync() throws { try file.sync() }
-  }
-
-  func makeFolder(_ path: String) throws {
-    guard witan_mkdir(path, 0o700) == 0 || witan_errno() == WITAN_EEXIST else {
-      throw File.failure("create", path)
-    }
-  }
-
-  func syncFolder(_ path: String) throws { try File.syncFolder(path) }
-
-  func names(in path: String) throws -> [String] {
-    witan_exists(path) ? try File.names(in: path) : []
-  }
-
-  func create(_ path: String) throws -> any SegmentFile {
-    OpenFile(try File(path, WITAN_O_RDWR | WITAN_O_CREAT | WITAN_O_EXCL))
-  }
-
-  /// The folder may come from a stranger, and opening a pipe or a device could hang.
-  func open(_ path: String) throws -> (any SegmentFile)? {
-    guard witan_lstat(path).isRegular else { return nil }
-    do { return OpenFile(try File(path, WITAN_O_RDONLY | WITAN_O_NONBLOCK)) } catch {
-      // A running node may have deleted it just now.
-      guard witan_exists(path) else { return nil }
+extension FileSystem {
+  /// Writes a new file, and gives it its name only when it is complete and durable.
+  @discardableResult
+  package func replace<Result>(
+    _ name: String, in folder: String, _ write: (any OpenFile) throws -> Result
+  ) throws -> Result {
+    let path = "\(folder)/\(name)"
+    let unfinished = "\(path).new"
+    delete(unfinished)
+    let file = try create(unfinished)
+    let result: Result
+    do {
+      result = try write(file)
+      try file.sync()
+    } catch {
+      delete(unfinished)
       throw error
     }
+    try rename(unfinished, to: path)
+    file.path = path
+    try syncFolder(folder)
+    return result
   }
 
-  func delete(_ path: String) { witan_unlink(path) }
-  func moveAside(_ path: String) throws { try File.moveAside(path, as: "damaged") }
+  /// Renames a file, if it exists, to `PATH.REASON-1` or the next number that is free.
+  func moveAside(_ path: String, as reason: String) throws {
+    guard status(of: path) != nil else { return }
+    let free = (1...).lazy.map { "\(path).\(reason)-\($0)" }.first { status(of: $0) == nil }
+    try rename(path, to: free ?? path)
+  }
+
+  /// The contents of a file. Nil if it is missing, unreadable, or larger than the limit.
+  func contents(of path: String, limit: Int) -> [UInt8]? {
+    guard let file = try? open(path, for: .reading), file.size <= limit else { return nil }
+    return try? file.contents()
+  }
 }

@@ -23,18 +23,23 @@ final class RecordFile {
   private static let sector = 512
   private static let content = 496
   private static let signature = Array("witan records 1\n".utf8)
-  /// The file grows by this many bytes.
-  private static let step = 1 << 20
+  /// The number of bytes by which a file grows, unless a test chooses less.
+  static let usualStep = 1 << 20
 
-  private let file: File
+  private let file: any OpenFile
+  /// The file grows by a multiple of this many bytes.
+  private let step: Int
   /// Covers everything up to the last batch.
   private(set) var chain = Digest.zero
   private(set) var size = 0
   private var reserved = 0
 
   /// Starts an empty file with these records.
-  init(_ file: File, with records: some Sequence<[UInt8]> & Sendable) throws {
+  init(
+    _ file: any OpenFile, with records: some Sequence<[UInt8]> & Sendable, step: Int = usualStep
+  ) throws {
     self.file = file
+    self.step = step
     // The header exists twice: a single flipped bit doesn't hide what the file is.
     let header = Self.signature + [UInt8](repeating: 0, count: Self.content - Self.signature.count)
     let sectors = seal(header) + seal(header, at: 1)
@@ -44,7 +49,7 @@ final class RecordFile {
     var batch: [[UInt8]] = []
     var bytes: Int = 0
     for record in records {
-      if bytes >= 8 * Self.step {
+      if bytes >= 8 * step {
         try write(batch)
         batch = []
         bytes = 0
@@ -57,9 +62,11 @@ final class RecordFile {
 
   /// Opens a file, and passes its records to `take`, with the chain after their batch.
   init(
-    reading file: File, isReadOnly: Bool = false, _ take: ([[UInt8]], Digest) -> Void
+    reading file: any OpenFile, isReadOnly: Bool = false, step: Int = usualStep,
+    _ take: ([[UInt8]], Digest) -> Void
   ) throws {
     self.file = file
+    self.step = step
     let bytes = try file.contents()
     reserved = bytes.count
     guard bytes.count >= 2 * Self.sector, bytes.count.isMultiple(of: Self.sector) else {
@@ -119,7 +126,7 @@ final class RecordFile {
     let count = (8 + length + Self.content - 1) / Self.content
     try reserve(size + count * Self.sector)
     var content = UInt64(length).encoded
-    content.reserveCapacity(min(count * Self.content, 2 * Self.step))
+    content.reserveCapacity(min(count * Self.content, 2 * step))
     var end = size
     var checksums = chain.bytes
     func writeFullSectors() throws {
@@ -132,7 +139,7 @@ final class RecordFile {
     for record in records {
       content += UInt32(record.count).encoded
       content += record
-      if content.count >= Self.step { try writeFullSectors() }
+      if content.count >= step { try writeFullSectors() }
     }
     content += repeatElement(0, count: count * Self.content - 8 - length)
     try writeFullSectors()
@@ -144,12 +151,11 @@ final class RecordFile {
   /// is full.
   private func reserve(_ end: Int) throws {
     guard end > reserved else { return }
-    let target = (end + Self.step - 1) / Self.step * Self.step
-    let code = witan_reserve(file.descriptor, reserved, target - reserved)
-    guard code == 0 else { throw File.failure("extend", file.path, code) }
+    let target = (end + step - 1) / step * step
+    try file.reserve(reserved..<target)
     // Written space is faster to sync than space that was only reserved. Large batches would gain
     // nothing from it.
-    if end - size < Self.step / 32 {
+    if end - size < step / 32 {
       try file.write([UInt8](repeating: 0, count: target - end), at: end)
     }
     reserved = target

@@ -53,7 +53,7 @@ struct SegmentFormat: Sendable {
   ///
   /// It counts as damaged if a part of it is left unread. A file that merely ends too early doesn't:
   /// that is what an unfinished write leaves, and nothing can lie behind it.
-  static func entries(in file: any SegmentFile) -> (entries: [Entry], isDamaged: Bool) {
+  static func entries(in file: any OpenFile) -> (entries: [Entry], isDamaged: Bool) {
     let end = min(file.size, Int(UInt32.max))
     var entries: [Entry] = []
     var offset = 0
@@ -85,7 +85,7 @@ struct SegmentFormat: Sendable {
   }
 
   /// Nil unless the bytes at this place are the page with this digest.
-  func page(_ digest: Digest, at extent: Extent, in file: any SegmentFile) -> Page? {
+  func page(_ digest: Digest, at extent: Extent, in file: any OpenFile) -> Page? {
     guard var bytes = file.read(Int(extent.size), at: Int(extent.offset)) else { return nil }
     let count = bytes.count - GMAC.tagSize
     let isOwn = bytes.withUnsafeBytes {

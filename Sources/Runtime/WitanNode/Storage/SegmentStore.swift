@@ -21,12 +21,12 @@ public final class SegmentStore: PageStore {
 
   private struct Contents {
     var index = SegmentIndex()
-    var files: [UInt32: any SegmentFile] = [:]
+    var files: [UInt32: any OpenFile] = [:]
   }
 
   private struct Writer {
     /// Nil after a start, because the end of the last segment may be torn.
-    var head: (number: UInt32, file: any SegmentFile, size: Int)?
+    var head: (number: UInt32, file: any OpenFile, size: Int)?
     var lastNumber: UInt32 = 0
     /// The error of all further writes. A second sync could succeed although the data is lost.
     var refusal: (any Error)?
@@ -60,7 +60,8 @@ public final class SegmentStore: PageStore {
     self.limits = limits
     format = SegmentFormat(owner: owner)
     // A name such as `7.damaged-1` keeps its number from being used again.
-    let numbers = try system.names(in: path).compactMap { UInt32($0.prefix { $0 != "." }) }
+    let names = system.status(of: path) == nil ? [] : try system.names(in: path)
+    let numbers = names.compactMap { UInt32($0.prefix { $0 != "." }) }
     for number in Set(numbers).sorted() {
       guard let file = try contents.withLock({ try open(number, in: &$0) }) else { continue }
       // The last process may have ended between a write and its sync. This one would find those
@@ -74,7 +75,7 @@ public final class SegmentStore: PageStore {
     }
   }
 
-  private func load(_ number: UInt32, from file: any SegmentFile) {
+  private func load(_ number: UInt32, from file: any OpenFile) {
     let (entries, isDamaged) = SegmentFormat.entries(in: file)
     contents.withLock { $0.index.segments[number] = .init(size: file.size, isDamaged: isDamaged) }
     // A torn copy of a page must not hide a whole one.
@@ -107,7 +108,7 @@ public final class SegmentStore: PageStore {
 
   public func page(_ digest: Digest) -> Page? {
     // The file is opened under the lock, or compaction could delete it after the look-up.
-    let found = contents.withLock { contents -> (SegmentIndex.Place, any SegmentFile)? in
+    let found = contents.withLock { contents -> (SegmentIndex.Place, any OpenFile)? in
       guard let place = contents.index[digest], let file = try? open(place.segment, in: &contents)
       else { return nil }
       return (place, file)
@@ -119,15 +120,18 @@ public final class SegmentStore: PageStore {
     contents.withLock { $0.index.digests(after: digest, limit: limit) }
   }
 
-  private func open(_ number: UInt32, in contents: inout Contents) throws -> (any SegmentFile)? {
+  private func open(_ number: UInt32, in contents: inout Contents) throws -> (any OpenFile)? {
     if let file = contents.files[number] { return file }
-    guard let file = try system.open("\(path)/\(number)") else { return nil }
+    let name = "\(path)/\(number)"
+    // A link in a stranger's folder could lead to any file of this machine.
+    guard system.status(of: name)?.isLink == false, let file = try system.open(name, for: .reading)
+    else { return nil }
     keepOpen(file, as: number, in: &contents)
     return file
   }
 
   /// Closes the oldest segment if too many are open. Reads ask the newer ones first.
-  private func keepOpen(_ file: any SegmentFile, as number: UInt32, in contents: inout Contents) {
+  private func keepOpen(_ file: any OpenFile, as number: UInt32, in contents: inout Contents) {
     if contents.files.count >= limits.openFiles, let oldest = contents.files.keys.min() {
       contents.files[oldest] = nil
     }
@@ -174,7 +178,7 @@ public final class SegmentStore: PageStore {
   }
 
   /// Makes both names durable before any page relies on them: the folder's, and the new segment's.
-  private func beginSegment(_ writer: inout Writer) throws -> (UInt32, any SegmentFile, Int) {
+  private func beginSegment(_ writer: inout Writer) throws -> (UInt32, any OpenFile, Int) {
     guard writer.lastNumber < .max else {
       throw File.failure("number a file in", path, WITAN_EFBIG)
     }
@@ -219,7 +223,11 @@ public final class SegmentStore: PageStore {
         return $0.files.removeValue(forKey: number)
       }
       let name = "\(path)/\(number)"
-      if segment.isDamaged { try system.moveAside(name) } else { system.delete(name) }
+      if segment.isDamaged {
+        try system.moveAside(name, as: "damaged")
+      } else {
+        system.delete(name)
+      }
       withExtendedLifetime(file) {}
     }
   }
@@ -252,7 +260,7 @@ public final class SegmentStore: PageStore {
   /// or deleted.
   @discardableResult
   private func copyLivePages(
-    of number: UInt32, from known: (any SegmentFile)? = nil, _ writer: inout Writer
+    of number: UInt32, from known: (any OpenFile)? = nil, _ writer: inout Writer
   ) throws -> Int {
     var pages: [Page] = []
     if let file = try known ?? contents.withLock({ try open(number, in: &$0) }) {

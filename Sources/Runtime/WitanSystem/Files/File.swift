@@ -3,8 +3,10 @@ import Witan
 import WitanText
 
 /// An open file. Errors name its path.
-package final class File {
-  package private(set) var path: String
+package final class File: @unchecked Sendable {
+  // Unchecked: each call gives its own offset, and only the thread that writes a file renames or
+  // closes it.
+  package var path: String
   package private(set) var descriptor: Int32
 
   package init(_ path: String, _ flags: Int32) throws {
@@ -15,7 +17,6 @@ package final class File {
 
   deinit { if descriptor >= 0 { witan_close(descriptor) } }
 
-  /// Closing a deleted file frees its space, which can take longer than a view time-out.
   package func closeInBackground() {
     guard let thread = try? SystemThread({ [descriptor] in witan_close(descriptor) }) else {
       return
@@ -43,6 +44,22 @@ package final class File {
     guard count == bytes.count else { throw Self.failure("write", path) }
   }
 
+  package var size: Int { witan_fstat(descriptor).size }
+  package var isDeleted: Bool { witan_fstat(descriptor).links == 0 }
+
+  package func reserve(_ range: Range<Int>) throws {
+    let code = witan_reserve(descriptor, range.lowerBound, range.count)
+    guard code == 0 else { throw Self.failure("extend", path, code) }
+  }
+
+  /// Nil unless all bytes can be read.
+  package func read(_ count: Int, at offset: Int) -> [UInt8]? {
+    let bytes = [UInt8](unsafeUninitializedCapacity: count) { bytes, filled in
+      filled = max(0, witan_pread(descriptor, bytes.baseAddress, count, offset))
+    }
+    return bytes.count == count ? bytes : nil
+  }
+
   package func contents() throws -> [UInt8] {
     let status = witan_fstat(descriptor)
     let size = status.size
@@ -65,44 +82,12 @@ package final class File {
     guard witan_fdatasync(descriptor) == 0 else { throw Self.failure("sync", path) }
   }
 
-  /// Writes a new file, and gives it its name only when it is complete.
-  package static func replace(
-    _ path: String, in folder: String, _ write: (File) throws -> Void
-  ) throws {
-    let unfinished = path + ".new"
-    let file = try File(unfinished, WITAN_O_RDWR | WITAN_O_CREAT | WITAN_O_TRUNC)
-    do {
-      try write(file)
-      try file.sync()
-    } catch {
-      witan_unlink(unfinished)
-      throw error
-    }
-    guard witan_rename(unfinished, path) == 0 else { throw failure("rename", unfinished) }
-    file.path = path
-    try syncFolder(folder)
-  }
-
-  /// Renames a file, if it exists, to `PATH.REASON-1` or the next number that is free.
-  package static func moveAside(_ path: String, as reason: String) throws {
-    let free = (1...).lazy.map { "\(path).\(reason)-\($0)" }.first { !witan_exists($0) } ?? path
-    guard witan_rename(path, free) == 0 || witan_errno() == WITAN_ENOENT else {
-      throw failure("rename", path)
-    }
-  }
-
-  /// New names survive a power failure only after this.
-  package static func syncFolder(_ path: String) throws {
-    let folder = try File(path, WITAN_O_RDONLY | WITAN_O_DIRECTORY)
-    guard witan_fsync(folder.descriptor) == 0 else { throw failure("sync", path) }
-  }
-
   /// The names in a folder, sorted.
   package static func names(in path: String) throws -> [String] {
     guard let folder = witan_opendir(path) else { throw failure("read", path) }
     defer { witan_closedir(folder) }
     var names: [String] = []
     while let name = witan_readdir(folder) { names.append(String(cString: name)) }
-    return names.sorted()
+    return names.filter { $0 != "." && $0 != ".." }.sorted()
   }
 }

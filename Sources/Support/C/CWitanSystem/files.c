@@ -89,6 +89,7 @@ bool witan_lock_first_byte(int file, bool locks) {
 }
 
 int witan_unlink(const char *path) { return unlink(path); }
+int witan_remove(const char *path) { return remove(path); }
 int witan_rename(const char *from, const char *to) { return rename(from, to); }
 int witan_mkdir(const char *path, uint32_t mode) { return mkdir(path, mode); }
 int witan_mkstemp(char *pattern) { return mkostemp(pattern, O_CLOEXEC); }

@@ -68,6 +68,8 @@ void witan_unlock_file(int file);
 bool witan_lock_first_byte(int file, bool locks);
 
 int witan_unlink(const char *path);
+/// Deletes a file or an empty folder.
+int witan_remove(const char *path);
 int witan_rename(const char *from, const char *to);
 int witan_mkdir(const char *path, uint32_t mode);
 int witan_mkstemp(char *pattern);
