@@ -129,6 +129,9 @@ public final class DataFolder: NodeStorage {
           "another process uses \(path.quotedPath)", remedy: "stop it, or choose another folder")
       }
       state.lock = lock
+      // The last process may have ended after it renamed a new journal, but before it synced the
+      // name. A power failure would bring the old journal back, without this process's votes.
+      try system.syncFolder(path)
       try pages.withLock { $0 = try openSegments(of: owner) }
       guard let stored = try system.open(file("journal"), for: .writing) else { return nil }
       var records: [[UInt8]] = []

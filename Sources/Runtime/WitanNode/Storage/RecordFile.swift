@@ -12,10 +12,10 @@ import WitanText
 /// ```
 ///
 /// A batch is synced before the next one is written, and starts at a new sector. The space after
-/// the last batch is filled with zeros in advance. So a power failure during a write leaves sectors
-/// that are complete, and sectors of zeros; it never leaves anything else, since disks write a
-/// sector as a whole. Such a batch was never reported as written, and is dropped. All other errors
-/// are damage.
+/// the last batch is filled with zeros in advance, and the file's size is synced. So a power failure
+/// during a write leaves sectors that are complete, and sectors of zeros; it never leaves anything
+/// else, since disks write a sector as a whole. Such a batch was never reported as written, and is
+/// dropped. All other errors are damage.
 ///
 /// Each checksum also covers all earlier batches and the sector's number, so that no old or moved
 /// sector fits.
@@ -116,14 +116,29 @@ final class RecordFile {
 
   /// Appends records, and syncs them.
   func append(_ records: [[UInt8]]) throws {
+    // The new size must be durable before the batch is written. Otherwise the batch's first sectors
+    // could reach the disk alone, and the file would look like a copy that was cut off.
+    let end = size + Self.sectorCount(of: records) * Self.sector
+    if end > reserved {
+      try reserve(end)
+      try file.sync()
+    }
     try write(records)
     try file.sync()
   }
 
+  private static func length(of records: [[UInt8]]) -> Int {
+    records.reduce(0) { $0 + 4 + $1.count }
+  }
+
+  private static func sectorCount(of records: [[UInt8]]) -> Int {
+    (8 + length(of: records) + content - 1) / content
+  }
+
   /// Writes one batch. It may have many blocks, and is therefore never copied as a whole.
   private func write(_ records: [[UInt8]]) throws {
-    let length = records.reduce(0) { $0 + 4 + $1.count }
-    let count = (8 + length + Self.content - 1) / Self.content
+    let length = Self.length(of: records)
+    let count = Self.sectorCount(of: records)
     try reserve(size + count * Self.sector)
     var content = UInt64(length).encoded
     content.reserveCapacity(min(count * Self.content, 2 * step))
