@@ -38,9 +38,6 @@ struct Collector: Sendable {
       ahead = (kept.map { ($0, false) } + latest.map { ($0, true) }).filter { $0.0 != .zero }
       marked = Set(ahead.map { Self.mark(of: $0.digest) })
     }
-    // Marking doesn't need to read leaves, but `sample` selects one child of each page that is read
-    // and checked anyway. Damage would otherwise build up unnoticed in data that is never used.
-    let sample = Int(latest.reduce(0) { $0 ^ Self.mark(of: $1) } >> 40)
     var budget = budget
     var position = swept ?? .zero
     swept = position
@@ -51,9 +48,9 @@ struct Collector: Sendable {
         continue
       }
       let links = page.links
-      for (index, link) in links.enumerated() {
+      for link in links {
         marked.insert(Self.mark(of: link.digest))
-        if link.hasLinks || index == sample % links.count { ahead.append((link.digest, isLatest)) }
+        if link.hasLinks { ahead.append((link.digest, isLatest)) }
       }
       budget -= max(1, links.count)
     }

@@ -237,20 +237,6 @@ public struct StateMap: Sendable {
     base = Root(digest: root)
   }
 
-  /// Calls `body` with each page under a root. Throws if a page is missing.
-  package static func visit(
-    _ root: Digest, in pages: any PageSource, _ body: (Page) throws -> Void
-  ) throws {
-    let reader = PageReader(pages)
-    func visit(_ node: Node?) throws {
-      guard let node else { return }
-      try body(node.page)
-      guard node.page.height != Page.valueHeight else { return }
-      for index in 0..<node.page.count { try visit(reader.child(index, of: node)) }
-    }
-    try visit(Root(digest: root).read(with: reader))
-  }
-
   /// Hashes the changes, and calls `output` with each page that is only in memory, children first.
   /// Returns the root.
   package func save(_ output: (Page) throws -> Void) throws -> Digest {

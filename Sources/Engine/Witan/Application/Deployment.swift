@@ -276,6 +276,17 @@ public struct Deployment: Sendable {
     state.put(ReservedKey.size(), size.encoded)
   }
 
+  /// The space that counts against the storage quota, and that quota. Nil without one.
+  package var storageUse: (used: UInt64, quota: UInt64)? {
+    // The caller hasn't retained the state, so a failed read must not count as damage.
+    var state = state
+    state.reader = PageReader(state.reader.source)
+    guard let quota: UInt64 = state.record(ReservedKey.quota()),
+      let used: UInt64 = state.record(ReservedKey.size())
+    else { return nil }
+    return (used, quota)
+  }
+
   /// The time of day at which the application needs a block, even without requests.
   public var deadline: Timestamp? {
     let times = [state.alarmDeadline, ask(current.rules.deadline)]

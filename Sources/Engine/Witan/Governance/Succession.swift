@@ -94,7 +94,7 @@ public struct Succession {
     members = verifier.members(of: epoch)?.members ?? []
     lastKnown = max(known, certified.first?.sequence ?? 0)
     checkpoint = certified.first { state in
-      state.roots.allSatisfy { (try? StateMap.visit($0, in: pages) { _ in }) != nil }
+      (try? pages.forEachPage(under: state.roots) { _ in }) != nil
     }
     let found = Dictionary(records.compactMap(\.block).map { ($0.digest, $0) }) { first, _ in first
     }

@@ -32,6 +32,8 @@ struct StateJobs: Sendable {
   /// The last saved or installed state.
   private(set) var saved: CheckpointSummary?
   private(set) var schedule = SaveSchedule()
+  /// Rises whenever a transfer has fetched pages, or has further stored ones to check.
+  private(set) var transferSteps = 0
   /// The next job of a transfer: pages to store, and the roots of a new target.
   private var fetching: (pages: [Page], target: [Digest]?)?
 
@@ -50,6 +52,7 @@ struct StateJobs: Sendable {
 
   mutating func store(_ pages: [Page]) {
     fetching = ((fetching?.pages ?? []) + pages, fetching?.target)
+    transferSteps += 1
   }
 
   /// Starts a state transfer to these roots. If a job for the previous target is running, its

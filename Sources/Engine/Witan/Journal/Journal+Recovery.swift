@@ -40,6 +40,11 @@ extension Journal {
 
     package var sequenceCount: Int { slots.count }
 
+    /// The roots of each state that was saved after the foundation.
+    package var uncertifiedRoots: [[Digest]] {
+      images.filter { $0 != foundation }.map(\.summary.roots)
+    }
+
     var epoch: Epoch { foundation?.summary.epoch ?? 0 }
 
     /// The last sequence up to which all blocks are known to be decided. The count starts at the

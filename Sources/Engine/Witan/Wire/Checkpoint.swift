@@ -35,7 +35,7 @@ public struct CheckpointSummary: Hashable, Sendable, Canonical {
     digest = encodedDigest(after: "witan/1c")
   }
 
-  var roots: [Digest] { [applicationRoot, systemRoot] }
+  package var roots: [Digest] { [applicationRoot, systemRoot] }
 
   public func encode(to writer: inout ByteWriter) {
     writer.write(sequence)

@@ -25,6 +25,8 @@ public struct NodeConfiguration: Sendable {
   public var checkingThreads: Int?
   /// The memory for pages of the state that were read recently.
   public var cacheBytes = 32 << 20
+  /// The time between the starts of two scrubs, each of which checks all stored pages of the state.
+  public var scrubInterval: Duration = .seconds(86_400)
   /// The time for which records for audits are kept: as long as stake can be slashed.
   public var auditPeriod = Journal.auditPeriod
   /// The maximum number of clients with a connection.

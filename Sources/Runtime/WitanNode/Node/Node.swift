@@ -115,6 +115,7 @@ public final class Node<App: ReplicatedApplication>: Sendable {
     let worker = StateWorker(
       PatientStorage(storage: configuration.storage, published: published, log: configuration.log),
       cacheBytes: configuration.cacheBytes)
+    worker.store.publishIndexSize()
     let host = try Host(
       genesis: configuration.genesis, from: configuration.checkpoint, identity: identity,
       signer: Signer(configuration.key), scheme: .remembered(verified),

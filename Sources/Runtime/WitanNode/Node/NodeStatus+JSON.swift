@@ -20,6 +20,7 @@ extension NodeStatus {
       "migration": .optional(migration, JSON.count),
       "stuckBlock": .optional(stuckBlock) { .unsigned($0.rawValue) },
       "solverProblem": .optional(solverProblem, JSON.string),
+      "stateProblem": .optional(stateProblem, JSON.string),
       "alarmProblem": .optional(alarmProblem, JSON.string),
       "executedRequests": .unsigned(metrics.executedRequests),
       "fetchedBytes": .unsigned(metrics.fetchedBytes),

@@ -27,6 +27,15 @@ public struct NodeStatus: Sendable {
   /// Whether the state is damaged or outdated. The node has to fetch it before it can answer
   /// clients and vote for checkpoints.
   public internal(set) var lacksState = false
+  /// Says that the state is damaged and can't be repaired, because no other node sends the pages.
+  public internal(set) var stateProblem: String?
+  /// The number of times that the node has found a page missing or damaged. A repair then fetches
+  /// all such pages, and doesn't count the further ones.
+  public internal(set) var damagedPages: UInt64 = 0
+  /// The time at which a scrub has last found all pages of the state intact. Nil before the first.
+  public internal(set) var lastScrub: Timestamp?
+  /// The size of a recent certified state's pages, without garbage. Nil until it is measured.
+  public internal(set) var liveStateBytes: Int?
   /// The revision to which the node is migrating its state. It does nothing else meanwhile.
   public internal(set) var migration: Int?
   /// The block in which one command or alarm has been running for about five seconds or more. The log
@@ -81,6 +90,9 @@ extension NodeStatus {
   package static let lackOfFeed =
     "no source feeds this follower: they are down, or the network hasn't admitted its ID and key"
 
+  package static let lackOfPages =
+    "the state is damaged, and no other node sends the missing pages: if all members lack them, writes stop until one gets them from a backup, with the command node repair"
+
   package typealias Metric = (name: String, help: String, value: UInt64)
 
   /// Whether the replica takes its full part. Otherwise it counts as faulty.
@@ -98,6 +110,10 @@ extension NodeStatus {
       ("refused_frames", "Frames refused.", metrics.refusedFrames),
       ("dropped_frames", "Frames dropped from a full queue.", metrics.droppedFrames),
       ("fetched_bytes", "Bytes of state fetched from peers.", metrics.fetchedBytes),
+      (
+        "damaged_pages", "Times that a page of the state was found missing or damaged.",
+        damagedPages
+      ),
       ("view_changes", "Views entered, including regular turns.", metrics.viewChanges),
       ("journal_writes", "Synced writes to the journal.", metrics.journalWrites),
       (
@@ -108,7 +124,18 @@ extension NodeStatus {
   }
 
   package var gauges: [Metric] {
-    [
+    let measured: [Metric?] = [
+      liveStateBytes.map {
+        ("state_live_bytes", "The size of the state without garbage.", UInt64($0))
+      },
+      lastScrub.map {
+        (
+          "last_scrub_timestamp_seconds", "The end of the last complete check of the state.",
+          $0.rawValue / 1_000_000
+        )
+      },
+    ]
+    return measured.compactMap(\.self) + [
       ("epoch", "The present epoch.", epoch.rawValue),
       ("view", "The present view.", view.rawValue),
       ("last_block", "The last executed block.", executed.rawValue),

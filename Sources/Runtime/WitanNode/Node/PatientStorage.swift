@@ -16,9 +16,12 @@ struct PatientStorage: PageStore {
   func write(_ pages: [Page], deleting deleted: [Digest]) throws {
     var storage = storage
     try waitingForSpace { try storage.write(pages, deleting: deleted) }
-    if let folder = storage as? DataFolder {
-      published.update { [bytes = folder.usage.memoryBytes] in $0.indexBytes = bytes }
-    }
+    publishIndexSize()
+  }
+
+  func publishIndexSize() {
+    guard let folder = storage as? DataFolder else { return }
+    published.update { [bytes = folder.usage.memoryBytes] in $0.indexBytes = bytes }
   }
 
   /// Repeats a write until there is space for it, or the node stops.

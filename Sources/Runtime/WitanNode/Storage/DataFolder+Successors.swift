@@ -36,7 +36,7 @@ extension DataFolder {
     }
     guard own == successor else { throw refusal(of: successor, insteadOf: own) }
     try writeRecordFile("journal.of-\(former.digest.hex.prefix(8))", with: stored)
-    _ = try write(succession, with: application, storing: { try write($0, deleting: []) })
+    _ = try write(succession, with: application, to: writableSegments())
     close()
     return try open()
   }

@@ -238,17 +238,24 @@ public final class DataFolder: NodeStorage {
 
   // MARK: States
 
-  /// The size of the stored pages, and the memory of their index.
-  package var usage: (diskBytes: Int, memoryBytes: Int) { pages.withLock(\.self)?.usage ?? (0, 0) }
+  /// Nil unless the folder is open.
+  var segments: SegmentStore? { pages.withLock(\.self) }
 
-  public func page(_ digest: Digest) -> Page? { pages.withLock(\.self)?.page(digest) }
+  func writableSegments() throws -> SegmentStore {
+    guard let segments else { throw File.failure("write", path, WITAN_EBADF) }
+    return segments
+  }
+
+  /// The size of the stored pages, and the memory of their index.
+  package var usage: (diskBytes: Int, memoryBytes: Int) { segments?.usage ?? (0, 0) }
+
+  public func page(_ digest: Digest) -> Page? { segments?.page(digest) }
 
   public func write(_ added: [Page], deleting deleted: [Digest]) throws {
-    guard let pages = pages.withLock(\.self) else { throw File.failure("write", path, WITAN_EBADF) }
-    try pages.write(added, deleting: deleted)
+    try writableSegments().write(added, deleting: deleted)
   }
 
   public func digests(after digest: Digest, limit: Int) -> [Digest] {
-    pages.withLock(\.self)?.digests(after: digest, limit: limit) ?? []
+    segments?.digests(after: digest, limit: limit) ?? []
   }
 }

@@ -15,6 +15,8 @@ package protocol FileSystem: Sendable {
   /// Nil if the path doesn't lead to a plain file. A folder may come from a stranger, and opening a
   /// pipe or a device could hang.
   func open(_ path: String, for access: FileAccess) throws -> (any OpenFile)?
+  /// Like `open`, for reads that bypass the system's file cache.
+  func openUncached(_ path: String) throws -> (any ReadableFile)?
   /// Replaces the target, if it exists.
   func rename(_ path: String, to target: String) throws
   /// Deletes a file or an empty folder, if it can.
@@ -37,15 +39,18 @@ package struct FileStatus: Sendable {
   package init(size: Int = 0) { self.size = size }
 }
 
+package protocol ReadableFile: AnyObject {
+  /// Nil unless all bytes can be read.
+  func read(_ count: Int, at offset: Int) -> [UInt8]?
+}
+
 /// An open file. Several threads may read it while one writes.
-package protocol OpenFile: AnyObject, Sendable {
+package protocol OpenFile: ReadableFile, Sendable {
   /// The name that errors mention.
   var path: String { get set }
   var size: Int { get }
   /// Whether the file has lost its name, so that a restart wouldn't find it.
   var isDeleted: Bool { get }
-  /// Nil unless all bytes can be read.
-  func read(_ count: Int, at offset: Int) -> [UInt8]?
   func contents() throws -> [UInt8]
   func write(_ bytes: [UInt8], at offset: Int) throws
   /// Allocates space, and extends the file with zeros if necessary.

@@ -46,8 +46,15 @@ package struct RealFileSystem: FileSystem {
   }
 
   package func open(_ path: String, for access: FileAccess) throws -> (any OpenFile)? {
+    try openPlainFile(path, access == .writing ? WITAN_O_RDWR : WITAN_O_RDONLY)
+  }
+
+  package func openUncached(_ path: String) throws -> (any ReadableFile)? {
+    try openPlainFile(path, WITAN_O_RDONLY).map(UncachedFile.init)
+  }
+
+  private func openPlainFile(_ path: String, _ flags: Int32) throws -> File? {
     guard witan_stat(path).isRegular else { return nil }
-    let flags = access == .writing ? WITAN_O_RDWR : WITAN_O_RDONLY
     do { return try File(path, flags | WITAN_O_NONBLOCK) } catch {
       // A running node may have deleted it just now.
       guard witan_exists(path) else { return nil }

@@ -85,7 +85,7 @@ struct SegmentFormat: Sendable {
   }
 
   /// Nil unless the bytes at this place are the page with this digest.
-  func page(_ digest: Digest, at extent: Extent, in file: any OpenFile) -> Page? {
+  func page(_ digest: Digest, at extent: Extent, in file: any ReadableFile) -> Page? {
     guard var bytes = file.read(Int(extent.size), at: Int(extent.offset)) else { return nil }
     let count = bytes.count - GMAC.tagSize
     let isOwn = bytes.withUnsafeBytes {

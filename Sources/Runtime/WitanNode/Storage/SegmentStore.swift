@@ -34,7 +34,8 @@ public final class SegmentStore: PageStore {
 
   private let path: String
   private let system: any FileSystem
-  private let limits: Limits
+  let limits: Limits
+  private let isReadOnly: Bool
   private let format: SegmentFormat
   private let contents = Mutex(Contents())
   /// Locked during a write, which readers don't wait for. Take it before `contents`.
@@ -58,10 +59,15 @@ public final class SegmentStore: PageStore {
     self.path = path
     self.system = system
     self.limits = limits
+    self.isReadOnly = isReadOnly
     format = SegmentFormat(owner: owner)
     // A name such as `7.damaged-1` keeps its number from being used again.
     let names = system.status(of: path) == nil ? [] : try system.names(in: path)
     let numbers = names.compactMap { UInt32($0.prefix { $0 != "." }) }
+    // Reading the lists takes a while, in which a running node would delete segments.
+    for number in numbers.prefix(isReadOnly ? limits.openFiles : 0) {
+      _ = try contents.withLock { try open(number, in: &$0) }
+    }
     for number in Set(numbers).sorted() {
       guard let file = try contents.withLock({ try open(number, in: &$0) }) else { continue }
       // The last process may have ended between a write and its sync. This one would find those
@@ -138,6 +144,58 @@ public final class SegmentStore: PageStore {
     contents.files[number] = file
   }
 
+  // MARK: Checking
+
+  /// The segment that `pageOnDisk` has read last, in which the next page is likely to be.
+  struct DiskCursor {
+    fileprivate var segment: (number: UInt32, file: any ReadableFile)?
+  }
+
+  /// The size of a page, or nil if no segment lists it. Reads nothing.
+  func size(of digest: Digest) -> Int? {
+    contents.withLock { $0.index[digest] }.map { Int($0.extent.size) - GMAC.tagSize }
+  }
+
+  /// The path of the segment that lists a page.
+  func file(of digest: Digest) -> String? {
+    contents.withLock { $0.index[digest] }.map { "\(path)/\($0.segment)" }
+  }
+
+  /// Like `page`, but reads the disk instead of the file cache. Throws if a file can't be opened,
+  /// which says nothing about its content.
+  func pageOnDisk(_ digest: Digest, _ cursor: inout DiskCursor) throws -> Page? {
+    // The page may have been moved since it was looked up, or written after the cursor read ahead.
+    for _ in 0..<2 {
+      guard let place = contents.withLock({ $0.index[digest] }) else { return nil }
+      if cursor.segment?.number != place.segment {
+        cursor.segment = try system.openUncached("\(path)/\(place.segment)").map {
+          (place.segment, $0)
+        }
+      }
+      guard let file = cursor.segment?.file else {
+        // The node that writes this folder has deleted the segment, which is still open here.
+        if isReadOnly { return page(digest) }
+        continue
+      }
+      if let page = format.page(digest, at: place.extent, in: file) { return page }
+      cursor.segment = nil
+    }
+    return nil
+  }
+
+  /// The paths of the segments that can't be read to their end, or list a page that isn't there.
+  /// Reads all pages.
+  func filesWithDamagedLists() -> Set<String> {
+    let unfinished = contents.withLock { $0.index.segments.filter(\.value.isDamaged).keys }
+    var files = Set(unfinished.map { "\(path)/\($0)" })
+    var last = Digest.zero
+    while case let listed = digests(after: last, limit: 4_096), let end = listed.last {
+      files.formUnion(listed.filter { page($0) == nil }.compactMap(file(of:)))
+      last = end
+    }
+    return files
+  }
+
   // MARK: Writing
 
   public func write(_ pages: [Page], deleting deleted: [Digest]) throws {
@@ -193,21 +251,6 @@ public final class SegmentStore: PageStore {
       keepOpen(file, as: number, in: &$0)
     }
     return (number, file, 0)
-  }
-
-  /// Copies the intact pages that another store lacks.
-  func copyMissingPages(to target: SegmentStore) throws {
-    var last = Digest.zero
-    var batch: [Page] = []
-    while case let digests = digests(after: last, limit: 128), let end = digests.last {
-      batch += digests.filter { digest in target.contents.withLock { $0.index[digest] == nil } }
-        .compactMap(page)
-      if batch.reduce(0, { $0 + $1.bytes.count }) >= limits.segmentBytes {
-        try target.write(exchange(&batch, with: []), deleting: [])
-      }
-      last = end
-    }
-    try target.write(batch, deleting: [])
   }
 
   // MARK: Freeing space

@@ -95,6 +95,7 @@ package enum ClientCommand {
           Fact("migration", status?["migration"] ?? nil),
           Fact("stuckBlock", status?["stuckBlock"] ?? nil),
           Fact("solverProblem", status?["solverProblem"] ?? nil),
+          Fact("stateProblem", status?["stateProblem"] ?? nil),
           Fact("alarmProblem", status?["alarmProblem"] ?? nil),
           Fact("toleratedFailures", .optional(health.toleratedFailures) { .count($0) }),
           Fact("problem", .optional(health.problem(of: id), JSON.string)),
@@ -113,6 +114,9 @@ package enum ClientCommand {
       }
       if let problem = statuses[id]?["alarmProblem"]?.string {
         output.line("\(id) reports that \(problem.harmless); its log has the reason.")
+      }
+      if let problem = statuses[id]?["stateProblem"]?.string {
+        output.line("\(id) reports that \(problem.harmless).")
       }
       if let problem = statuses[id]?["solverProblem"]?.string {
         output.line("\(id) judges no claims: \(problem.harmless)")

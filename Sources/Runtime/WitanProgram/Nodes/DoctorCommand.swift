@@ -18,7 +18,7 @@ enum DoctorCommand {
     "doctor", .run, "check this machine and a node's settings",
     discussion: [
       "Takes the same settings as witan node run, and checks those that it gets. It changes nothing, and the node "
-        + "may be running. Exits with 5 if something is wrong."
+        + "may be running. With --data, it reads the journal and each page of the state. Exits with 5 if something is wrong."
     ],
     options: NodeCommand.Options(), parameters: NodeCommand.parameters + [NodeCommand.config],
     examples: [
@@ -28,7 +28,7 @@ enum DoctorCommand {
   ) { given, output in
     let options = try given.completed()
     var findings = [solver(options.solver), descriptors(), memory(), disk(options.data ?? ".")]
-    findings += try node(options)
+    findings += try node(options, output)
     output.show(
       findings.map {
         [
@@ -101,8 +101,10 @@ enum DoctorCommand {
 
   // MARK: The node
 
-  private static func node(_ options: NodeCommand.Options) throws -> [Finding] {
-    guard let path = options.genesis else { return [] }
+  private static func node(_ options: NodeCommand.Options, _ output: Output) throws -> [Finding] {
+    guard let path = options.genesis else {
+      return options.data.map { data(in: $0, of: nil, output) } ?? []
+    }
     let genesis = try Genesis(file: path)
     let key = try options.key.map { try KeyFile.read($0, remedy: "give the replica's key file") }
     var members: [Member] = genesis.members.members
@@ -133,22 +135,50 @@ enum DoctorCommand {
             ? nil : "give a member's --key and --replica, unless its key is being replaced"))
     }
     if let folder = options.data {
-      findings.append(
-        journal(in: folder, of: replica.map { .init(genesis: genesis.digest, replica: $0) }))
+      findings += data(
+        in: folder, of: replica.map { .init(genesis: genesis.digest, replica: $0) }, output)
     }
     return findings + (health == nil ? [] : members.map { peer($0.id, statuses[$0.id], health) })
   }
 
-  private static func journal(in folder: String, of owner: Journal.Owner?) -> Finding {
-    guard witan_exists("\(folder)/journal") else {
-      return Finding(
-        subject: "journal", text: "there is none",
-        remedy: "for a new key call witan node init; otherwise it follows first")
-    }
-    do { _ = try owner?.records(in: DataFolder(folder).journal("journal").records) } catch {
+  private static func data(in path: String, of owner: Journal.Owner?, _ output: Output) -> [Finding]
+  {
+    let folder = DataFolder(path)
+    let journal = journal(in: folder, of: owner)
+    return journal.remedy == nil ? [journal, state(in: folder, output)] : [journal]
+  }
+
+  private static func journal(in folder: DataFolder, of owner: Journal.Owner?) -> Finding {
+    do {
+      guard let records = try folder.readWholeJournal() else {
+        return Finding(
+          subject: "journal", text: "there is none",
+          remedy: "for a new key call witan node init; otherwise it follows first")
+      }
+      _ = try owner?.records(in: records)
+      return Finding(subject: "journal", text: "it is intact")
+    } catch let error as Diagnostic {
+      return Finding(subject: "journal", text: error.problem, remedy: error.remedy)
+    } catch {
       return Finding(subject: "journal", text: "\(error)", remedy: "give this node's own --data")
     }
-    return Finding(subject: "journal", text: "it exists")
+  }
+
+  private static func state(in folder: DataFolder, _ output: Output) -> Finding {
+    let progress = output.progress("reading the state")
+    defer { progress.finish() }
+    do {
+      guard let check = try folder.checkState(progress: { progress.update($0, of: $1) }) else {
+        return Finding(subject: "state", text: "none is certified yet")
+      }
+      let whole = "all \(Human.bytes(check.bytes)) after block \(check.sequence) are intact"
+      let remedy =
+        "check the disk, and restart the node: it fetches the pages from other members; if none has them, use witan node repair"
+      return Finding(
+        subject: "state", text: check.problem ?? whole, remedy: check.problem.map { _ in remedy })
+    } catch {
+      return Finding(subject: "state", text: "\(error)", remedy: "check the folder's permissions")
+    }
   }
 
   private static func peer(_ id: ReplicaID, _ status: JSON?, _ health: NetworkHealth?) -> Finding {
@@ -160,6 +190,11 @@ enum DoctorCommand {
       let problem = health.problem(of: id)
     {
       return Finding(subject: "\(id)", text: problem, remedy: remedy)
+    }
+    if let problem = status?["stateProblem"]?.string {
+      return Finding(
+        subject: "\(id)", text: problem.harmless,
+        remedy: "check that the other members run; if all say this, use witan node repair")
     }
     if let problem = status?["solverProblem"]?.string {
       return Finding(

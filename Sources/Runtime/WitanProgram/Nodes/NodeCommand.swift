@@ -23,6 +23,7 @@ package enum NodeCommand {
     var log: LogLevel?
     var archiveBytes: UInt64?
     var auditDays: UInt64?
+    var scrubInterval: Micros?
     var solver: String?
     var service = ServiceOptions()
     var config: String?
@@ -61,6 +62,9 @@ package enum NodeCommand {
         "archive-size", \.archiveBytes, .size(),
         "maximum size of the audit records on disk (default: 16GiB)"),
       .option(
+        "scrub-interval", \.scrubInterval, .duration(.seconds(1)...Micros.days(365)),
+        "time between checks of all stored pages of the state (default: 1d)"),
+      .option(
         "cache-size", \.cacheBytes, .size(),
         "memory for caching pages of the state (default: 32MiB)"),
       .option(
@@ -92,7 +96,7 @@ package enum NodeCommand {
       subcommands: [
         initialise, serve(of: applications, adding: hasAdversaries ? [adversary] : []),
         DoctorCommand.command, RecoveryCommands.inspect,
-        RecoveryCommands.backup,
+        RecoveryCommands.backup, RecoveryCommands.repair,
         RecoveryCommands.recover(of: applications),
       ])
   }
@@ -198,6 +202,7 @@ package enum NodeCommand {
     configuration.cacheBytes = options.cacheBytes.map(Int.init) ?? configuration.cacheBytes
     configuration.solverLibrary = options.solver
     configuration.checkpoint = try options.checkpoint.map { try TrustedCheckpoint(file: $0) }
+    if let interval = options.scrubInterval { configuration.scrubInterval = Duration(interval) }
     if let days = options.auditDays { configuration.auditPeriod = .days(days) }
     if let bytes = options.archiveBytes {
       configuration.storage = DataFolder(try need(options.data, "data"), archiveBytes: Int(bytes))

@@ -3,7 +3,7 @@ import Witan
 import WitanNode
 import WitanText
 
-/// `witan node inspect`, `backup` and `recover`: the commands that read data folders.
+/// `witan node inspect`, `backup`, `repair` and `recover`: the commands that read data folders.
 enum RecoveryCommands {
   private struct Options: Sendable {
     var folders: [String] = []
@@ -113,6 +113,36 @@ enum RecoveryCommands {
       Fact("checkpoint", .unsigned(sequence.rawValue), "certified state"),
     ])
     return .success
+  }
+
+  static let repair: Command = Command(
+    "repair", .run, "add pages from a backup that all members have lost",
+    discussion: [
+      "A node repairs its state by itself as long as another node has the pages. If none has them, stop one member, "
+        + "run this on its data folder, and start it again. The others then fetch the pages from it.",
+      "It only adds files, and checks each page against the certified state. Exits with 5 if pages are still missing.",
+    ],
+    options: Options(),
+    parameters: [
+      .operand(\.folder, .text("DATA", .files), isRequired: true, "a stopped node's data folder"),
+      .operands(
+        \.folders, .text("SOURCE", .files), atLeastOne: true, "backups and other data folders"),
+    ],
+    examples: [
+      Example("witan node repair net/r0/data backup", "adds the missing pages from a backup"),
+      Example("witan node repair net/r0/data backup net/r1/data", "looks in two sources"),
+    ]
+  ) { options, output in
+    let (added, check) = try DataFolder(options.folder ?? "").repairState(
+      from: options.folders.map { DataFolder($0) })
+    output.show([
+      Fact("checkpoint", .unsigned(check.sequence.rawValue), "certified state"),
+      Fact("added", .count(added), "added pages"),
+      Fact("missing", .count(check.lostPages), "missing pages"),
+    ])
+    guard let problem = check.problem else { return .success }
+    throw Diagnostic.environment(
+      problem, remedy: "give further sources, or resume from a backup with witan node recover")
   }
 
   static func recover(of applications: [any NodeApplication.Type]) -> Command {

@@ -146,7 +146,8 @@ struct NodeHealth: Sendable {
   }
 
   private var missingState: String? {
-    status.lacksState ? "the state is being fetched from other members" : nil
+    status.stateProblem
+      ?? (status.lacksState ? "the state is being fetched from other members" : nil)
   }
 
   private var stall: String? {

@@ -103,7 +103,7 @@ public final class NodeService<App: ReplicatedApplication>: Sendable {
   }
 
   private func check(at now: Micros) {
-    let needsState = !hooks.alerts.isEmpty || !hooks.gauges.isEmpty
+    let hasHooks = !hooks.alerts.isEmpty || !hooks.gauges.isEmpty
     // The replica's thread is busy, and has said why.
     guard node.status.migration == nil else { return }
     let found = node.inspect { host in
@@ -114,6 +114,7 @@ public final class NodeService<App: ReplicatedApplication>: Sendable {
         brokenInvariant: replica.brokenInvariant,
         isMigrationAborted: host.governance.isMigrationAborted, statistics: host.engine.statistics,
         connections: host.clientConnections, longestWait: host.longestWait)
+      let needsState = hasHooks || replica.parameters.storageQuota > 0
       return (inspection, needsState ? host.application : nil)
     }
     var inspection = found?.0
@@ -124,6 +125,12 @@ public final class NodeService<App: ReplicatedApplication>: Sendable {
       }
       inspection?.gauges = hooks.gauges.compactMap {
         try? ($0.name, $0.help, $0.value(application.snapshot))
+      }
+      if let (used, quota) = application.storageUse {
+        inspection?.gauges += [
+          ("witan_storage_quota_bytes", "The parameter storage-quota.", quota),
+          ("witan_storage_used_bytes", "The rows and alarms, as they count against it.", used),
+        ]
       }
     }
     let space = (configuration.storage as? DataFolder).map { witan_disk_space($0.path) }

@@ -62,6 +62,17 @@ int witan_truncate(int file, long size) { return ftruncate(file, size) || lseek(
 int witan_fchmod(int file, uint32_t mode) { return fchmod(file, mode); }
 int witan_fchown(int file, uint32_t user, uint32_t group) { return fchown(file, user, group); }
 
+void witan_bypass_cache(int file) {
+#ifdef __APPLE__
+  fcntl(file, F_NOCACHE, 1);
+#else
+  // Some file systems accept the flag, and then refuse each read.
+  _Alignas(4096) char block[4096];
+  int flags = fcntl(file, F_GETFL);
+  if (fcntl(file, F_SETFL, flags | O_DIRECT) == 0 && pread(file, block, sizeof block, 0) < 0 && errno == EINVAL) fcntl(file, F_SETFL, flags);
+#endif
+}
+
 int witan_reserve(int file, long offset, long count) {
 #ifdef __APPLE__
   long missing = offset + count - witan_fstat(file).size;

@@ -145,6 +145,11 @@ package final class MemoryFileSystem: FileSystem {
     }
   }
 
+  /// Changes a file on the disk, while the file cache keeps its former content.
+  package func damageDisk(under path: String, _ change: (inout [UInt8]) -> Void) {
+    if let file = state.withLock({ $0.files[path] }) { change(&file.durable) }
+  }
+
   // MARK: System calls
 
   package func makeFolder(_ path: String) throws { try change { $0.entries[path] = .folder } }
@@ -184,6 +189,16 @@ package final class MemoryFileSystem: FileSystem {
 
   package func open(_ path: String, for access: FileAccess) throws -> (any OpenFile)? {
     try call { $0.files[path] }
+  }
+
+  package func openUncached(_ path: String) throws -> (any ReadableFile)? {
+    try call { state in
+      state.files[path].map { file in
+        let copy = Inode(path, on: self)
+        copy.bytes = file.durable
+        return copy
+      }
+    }
   }
 
   package func rename(_ path: String, to target: String) throws {

@@ -23,7 +23,7 @@ private struct History {
 
   func pages() throws -> [Digest: Page] {
     var pages: [Digest: Page] = [:]
-    try StateMap.visit(root, in: worker.pages) { pages[$0.digest] = $0 }
+    try worker.pages.forEachPage(under: [root]) { pages[$0.digest] = $0 }
     return pages
   }
 }

@@ -122,16 +122,6 @@ struct StateWorkerTests {
     #expect(try peer.save(map) == StateMap(model).root)
   }
 
-  @Test mutating func `damage is found in a leaf that is never used`() throws {
-    let path = try StateMap(root: first, in: peer.pages).proving { try $0.value(of: [0, 0]) }.proof
-    let lost = try #require(path.pages.first { $0.bytes[0] == 0 }).digest
-    peer.store.pages[lost] = nil
-    var root = first
-    #expect(throws: StateFault.missing(lost)) {
-      for byte in UInt8(0)...255 { root = try change(root, [599], to: byte, keeping: []) }
-    }
-  }
-
   @Test mutating func `nothing is collected below a damaged page`() throws {
     let path = try StateMap(root: first, in: peer.pages).proving { try $0.value(of: [0, 0]) }.proof
     let lost = try #require(path.pages.first { $0.bytes[0] == 1 }).digest

@@ -54,6 +54,8 @@ long witan_pwrite(int file, const void *_Nullable bytes, long count, long offset
 /// Also moves the position to the new end.
 int witan_truncate(int file, long size);
 /// Extends a file with allocated space. Returns an error code.
+/// Lets reads bypass the file cache, if the file system can do that. They must then be aligned to 4,096 bytes.
+void witan_bypass_cache(int file);
 int witan_reserve(int file, long offset, long count);
 /// These return when a file, or its contents and size, would survive a power failure.
 int witan_fsync(int file);
