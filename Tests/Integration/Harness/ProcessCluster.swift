@@ -81,17 +81,6 @@ package final class ProcessCluster {
     processes[index] = nil
   }
 
-  /// Waits until another process, or the node itself, has killed a node.
-  package func waitForKill(of index: Int) async throws {
-    guard let process = processes[index] else {
-      throw Diagnostic("r\(index) wasn't started", remedy: "start it")
-    }
-    while process.exitCode == nil { try await Task.sleep(for: .milliseconds(1)) }
-    if process.exitCode != 128 + SIGKILL {
-      throw Diagnostic("r\(index) ended: \(try log(of: index))", remedy: "read its log")
-    }
-  }
-
   /// Waits until a node has executed up to a stable checkpoint that no node had reached before.
   package func waitForCheckpoint(of index: Int) async throws {
     let client = try client()

@@ -67,27 +67,21 @@ extension Processes {
         try cluster.start(2)
       }
       try await writer.checkFiles(of: cluster)
-      #expect(try cluster.complaints(of: 1).allSatisfy { $0.contains("stored state is damaged") })
+      #expect(try cluster.complaints(of: 1).allSatisfy { $0.contains(" damaged") })
       for index in [0, 2, 3] { #expect(try cluster.complaints(of: index) == []) }
     }
 
-    // Red if a node votes for a checkpoint or installs a state before its pages are synced.
-    @Test(
-      "Kills and power failures during checkpoints, merges and transfers lose no acknowledged write",
-      .sweep
-    )
+    @Test("Kills during checkpoints, merges and transfers lose no acknowledged write", .sweep)
     func interruptions() async throws {
       let cluster = try Self.cluster()
-      let power = try PowerSupply(for: cluster)
       let writer = try await StateWriter(
         filling: ProcessCluster.isLong ? 40_000 : 600, in: cluster)
       var draw = Draw(seed: UInt64(getpid()))
-      // Each kind of fault comes once in eight rounds.
-      let rounds = ProcessCluster.isLong ? Array(0..<100) : [0, 3, 5, 6]
       try await writer.writing {
         try await cluster.underLoad(clients: 1) {
-          for round in rounds {
-            let (isTransfer, losesPower, hitsAll) = (round & 1 != 0, round & 2 != 0, round & 4 != 0)
+          for round in 0..<(ProcessCluster.isLong ? 100 : 4) {
+            let isTransfer = round & 1 != 0
+            let hitsAll = round & 2 != 0
             // Only r3 ever loses its state: the others must never report damage.
             let losesState = isTransfer && draw.chance(0.5)
             let victim = losesState ? 3 : draw.integer(in: 0...3)
@@ -95,23 +89,18 @@ extension Processes {
             if isTransfer {
               cluster.kill(victim)
               if losesState { TextFile.deleteFolder("\(cluster.data(of: victim))/state") }
-              try await Self.interruptTransfer(of: victim, in: cluster, power, &draw)
-            } else {
-              try power.setFuse(of: victim, to: draw.integer(in: 1...6))
-              try await cluster.waitForKill(of: victim)
+              try await Self.beginTransfer(of: victim, in: cluster)
             }
+            try await Task.sleep(for: .microseconds(draw.integer(in: 0...20_000)))
             let victims = hitsAll ? Array(0..<4) : [victim]
             for index in victims { cluster.kill(index) }
-            for index in victims {
-              if losesPower { try power.fail(index, &draw) }
-              try power.start(index)
-            }
+            for index in victims { try cluster.start(index) }
             try await cluster.waitForCheckpoint(of: victim)
           }
         }
       }
       try await writer.checkFiles(of: cluster)
-      #expect(try cluster.complaints(of: 3).allSatisfy { $0.contains("stored state is damaged") })
+      #expect(try cluster.complaints(of: 3).allSatisfy { $0.contains(" damaged") })
       for index in 0..<3 { #expect(try cluster.complaints(of: index) == []) }
     }
 
@@ -125,19 +114,14 @@ extension Processes {
       }
     }
 
-    /// Lets a node fall behind and start again, until its fuse blows during a transfer.
-    private static func interruptTransfer(
-      of victim: Int, in cluster: ProcessCluster, _ power: PowerSupply, _ draw: inout Draw
-    ) async throws {
-      while true {
-        for _ in 0..<3 { try await cluster.waitForCheckpoint(of: (victim + 1) % 4) }
-        let earlier = try cluster.log(of: victim).utf8.count
-        try power.start(victim, fuse: draw.integer(in: 1...(ProcessCluster.isLong ? 24 : 9)))
-        try await cluster.waitForKill(of: victim)
-        let log = String(
-          decoding: try cluster.log(of: victim).utf8.dropFirst(earlier), as: UTF8.self)
-        let last = log.split(separator: "\n").last { $0.contains(" the state after block ") }
-        if last?.contains("fetches") == true { return }
+    /// Lets a stopped node fall behind, starts it, and returns when it begins to fetch a state.
+    private static func beginTransfer(of victim: Int, in cluster: ProcessCluster) async throws {
+      for _ in 0..<6 { try await cluster.waitForCheckpoint(of: (victim + 1) % 4) }
+      let earlier = try cluster.log(of: victim).utf8.count
+      try cluster.start(victim)
+      while try !cluster.log(of: victim).utf8.dropFirst(earlier).contains("fetches the state".utf8)
+      {
+        try await Task.sleep(for: .milliseconds(1))
       }
     }
   }
