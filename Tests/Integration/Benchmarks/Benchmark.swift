@@ -5,9 +5,14 @@ struct Benchmark: Sendable {
   enum Unit: String, Sendable {
     case seconds = "s"
     case bytes = "B"
+    case percent = "%"
 
     func text(_ value: Double) -> String {
-      self == .bytes ? Human.bytes(Int64(value.rounded())) : Human.time(nanoseconds: value * 1e9)
+      switch self {
+      case .seconds: Human.time(nanoseconds: value * 1e9)
+      case .bytes: Human.bytes(Int64(value.rounded()))
+      case .percent: "\(Human.decimal(value, places: 1)) %"
+      }
     }
   }
 

@@ -25,6 +25,10 @@ enum StateBenchmarks {
     Benchmark(
       "state.join", "a new member's way to its first votes with that state, under load", atMost: 60
     ) { try results.get().join },
+    Benchmark(
+      "state.scrub", "the throughput that is lost while all four nodes scrub that state",
+      in: .percent,
+      atMost: 10, scrubbingLoss),
   ]
 
   private static let results = Result {
@@ -65,6 +69,26 @@ enum StateBenchmarks {
     let bytes = try network.awaitCaughtUp(3)["fetchedBytes"]?.real ?? 0
     try require(bytes > 0, "the node fetched no state")
     return bytes
+  }
+
+  /// Runs the same load in turns, with scrubs that follow each other without a pause, and with none.
+  @Sendable private static func scrubbingLoss() throws -> Double {
+    let network = try ProcessCluster.connected()
+    try network.fill()
+    func rate(isScrubbing: Bool) throws -> Double {
+      for index in 0..<4 { network.stop(index) }
+      for index in 0..<4 {
+        try network.start(index, isScrubbing ? ["--scrub-interval", "1s"] : [])
+      }
+      for index in 0..<4 {
+        while try network.awaitCaughtUp(index)["lastScrubMillis"]?.unsigned == nil {
+          Thread.sleep(forTimeInterval: 0.5)
+        }
+      }
+      return try network.run(StoreLoad.bundles.forOneCycle).perSecond
+    }
+    let ratios = try (0..<7).map { _ in try rate(isScrubbing: true) / rate(isScrubbing: false) }
+    return 100 * (1 - ratios.median)
   }
 
   private static func joiningTime(_ network: ProcessCluster) throws -> Double {

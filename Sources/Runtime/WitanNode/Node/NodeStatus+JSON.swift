@@ -21,6 +21,7 @@ extension NodeStatus {
       "stuckBlock": .optional(stuckBlock) { .unsigned($0.rawValue) },
       "solverProblem": .optional(solverProblem, JSON.string),
       "stateProblem": .optional(stateProblem, JSON.string),
+      "lastScrubMillis": .optional(lastScrub) { .unsigned($0.rawValue / 1_000) },
       "alarmProblem": .optional(alarmProblem, JSON.string),
       "executedRequests": .unsigned(metrics.executedRequests),
       "fetchedBytes": .unsigned(metrics.fetchedBytes),

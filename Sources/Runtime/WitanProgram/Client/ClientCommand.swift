@@ -96,6 +96,7 @@ package enum ClientCommand {
           Fact("stuckBlock", status?["stuckBlock"] ?? nil),
           Fact("solverProblem", status?["solverProblem"] ?? nil),
           Fact("stateProblem", status?["stateProblem"] ?? nil),
+          Fact("lastScrubMillis", status?["lastScrubMillis"] ?? nil),
           Fact("alarmProblem", status?["alarmProblem"] ?? nil),
           Fact("toleratedFailures", .optional(health.toleratedFailures) { .count($0) }),
           Fact("problem", .optional(health.problem(of: id), JSON.string)),
