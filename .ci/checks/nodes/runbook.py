@@ -169,6 +169,19 @@ def missing_files():
     each([r0, r1], "systemctl stop witan; rm --recursive data/state; systemctl start witan")
 
 
+def lost_pages():
+    """The disks of all members fail, in a way that leaves no intact copy of the state."""
+    section = "No member has a page"
+    each(members, "systemctl stop witan")
+    each(members, "rm --recursive --force backup\n" + page("Back up"))
+    each(members, 'for file in data/state/*; do tr "\\1" "\\2" <$file >changed; mv changed $file; done')
+    r0.is_refused("witan node doctor --config config", "state +problem.*data/state/")
+    r0.is_refused("witan node backup data second-backup", "can't be read")
+    each(members, "systemctl start witan")
+    r0.wait_for(STATUS, "r0 reports that the state is damaged, and no other node sends")
+    r0.run(page(section))
+
+
 def partitions():
     internet.is_cut = lambda *sites: hostile.number in sites
     r0.wait_for(METRICS, alert("no_tolerance"))
@@ -307,7 +320,7 @@ def forged_successor():
     each(members, "systemctl start witan")
 
 
-STEPS = [routine, approvals, blind_approval, silly_parameters, wrong_clocks, partitions, new_key, lost_disk, missing_files,
+STEPS = [routine, approvals, blind_approval, silly_parameters, wrong_clocks, partitions, new_key, lost_disk, missing_files, lost_pages,
          forged_successor, lost_quorum, older_copies, moves, new_member]
 if unknown := set(chosen) - {step.__name__ for step in STEPS}:
     sys.exit(f"runbook: {', '.join(unknown)} isn't one of the steps {', '.join(step.__name__ for step in STEPS)}")

@@ -77,6 +77,8 @@ extension Preparation {
     Preparation(
       for: "ledger unstake", "witan ledger --cluster net stake 5000 --validator node.key"),
     Preparation(for: "ledger data", "witan ledger --cluster net transfer net/r0/key 1 && sleep 1"),
+    Preparation(
+      for: "repair backup", "witan node backup net/r0/data backup && cp -r net/r2/data data"),
     Preparation(for: "recover backup", "witan node backup net/r0/data backup"),
     Preparation(
       for: "transition backup", "witan node backup net/r0/data backup",

@@ -129,8 +129,8 @@ enum RecoveryCommands {
         \.folders, .text("SOURCE", .files), atLeastOne: true, "backups and other data folders"),
     ],
     examples: [
-      Example("witan node repair net/r0/data backup", "adds the missing pages from a backup"),
-      Example("witan node repair net/r0/data backup net/r1/data", "looks in two sources"),
+      Example("witan node repair data backup", "adds the missing pages from a backup"),
+      Example("witan node repair data backup net/r1/data", "looks in two sources"),
     ]
   ) { options, output in
     let (added, check) = try DataFolder(options.folder ?? "").repairState(
