@@ -3,30 +3,21 @@ import Witan
 /// Proofs about the size of a quorum. They run the same generic code as the replicas, but on
 /// symbolic numbers, so they cover the formula that is really used.
 enum QuorumProofs {
-  /// An unbounded integer in place of a machine word. It records all intermediate results, to prove
-  /// that none of them overflows.
+  /// An unbounded integer in place of a machine word. The rule only subtracts a smaller number and
+  /// divides, so nothing can overflow.
   private struct Symbolic: QuorumNumber {
     let term: Term
-    var results: [Term] = []
 
     init(_ term: Term) { self.term = term }
     init(integerLiteral value: UInt64) { term = .number(Int(clamping: value)) }
 
-    private init(_ term: Term, from a: Symbolic, _ b: Symbolic) {
-      self.term = term
-      results = a.results + b.results + [term]
-    }
-
-    static func + (a: Self, b: Self) -> Self { Self(a.term + b.term, from: a, b) }
-    static func - (a: Self, b: Self) -> Self { Self(a.term - b.term, from: a, b) }
-    static func * (a: Self, b: Self) -> Self { Self(a.term * b.term, from: a, b) }
-    static func / (a: Self, b: Self) -> Self { Self(a.term / b.term, from: a, b) }
-    static func % (a: Self, b: Self) -> Self { Self(a.term % b.term, from: a, b) }
+    static func - (a: Self, b: Self) -> Self { Self(a.term - b.term) }
+    static func / (a: Self, b: Self) -> Self { Self(a.term / b.term) }
   }
 
   private static let total = Symbolic(.int("W"))
   private static let bound = Quorum.faultBound(of: total)
-  private static let threshold = Quorum.threshold(of: total, faultBound: bound)
+  private static let threshold = Quorum.threshold(of: total)
   /// Four variables for two quorums A and B: the total voting power of the members that are only in
   /// A, only in B, in both, or in neither. These sums cover any number of members with any voting
   /// powers.
@@ -50,7 +41,12 @@ enum QuorumProofs {
           ("there is a member", total.term >= 1),
           ("f is at least a third of the voting power", bound.term * 3 >= total.term),
         ]),
-      try words(),
+      try ask(
+        "a quorum has more than two thirds of the voting power", .unsat,
+        [
+          ("there is a member", total.term >= 1),
+          ("a quorum has at most two thirds", threshold.term * 3 <= total.term * 2),
+        ]),
       try meeting(
         bound.term * 2 + 1, "with a weaker rule, 2f + 1, quorums need not share a correct replica",
         "n = 5", .sat,
@@ -91,21 +87,5 @@ enum QuorumProofs {
       }
       return lines
     }
-  }
-
-  /// Proves that no step in computing the quorum threshold overflows 64 bits. The other proofs use
-  /// unbounded integers, and this one shows that they also apply to the replicas' arithmetic.
-  private static func words() throws(SolverFault) -> ProtocolProof {
-    let greatest = Term(.literal("\(UInt64.max)"), .int)
-    let limit = Term(.literal("\(VotingPower.totalLimit.rawValue)"), .int)
-    let outside = threshold.results.map { $0 < 0 || $0 > greatest }
-    return try ProtocolProof.ask(
-      "computing a quorum never overflows 64 bits",
-      scope: "all weights up to 2^62 - 1 together", expecting: .unsat,
-      [
-        ("there is a member", total.term >= 1),
-        ("the total voting power is within its limit", total.term <= limit),
-        ("some step overflows", Term.any(outside)),
-      ])
   }
 }

@@ -39,7 +39,7 @@ struct ProtocolProofTests {
     for weight in UInt64(1)...2_000 {
       let quorum = Quorum(total: VotingPower(weight))
       #expect(quorum.faultBound.rawValue == (weight - 1) / 3)
-      #expect(quorum.threshold.rawValue == (weight + (weight - 1) / 3) / 2 + 1)
+      #expect(quorum.threshold.rawValue == 2 * weight / 3 + 1)
     }
     let most = Quorum(total: VotingPower.totalLimit)
     let wide = VotingPower.totalLimit.rawValue

@@ -7,7 +7,7 @@ import WitanTestSupport
 struct AuditTests {
   /// Networks with more faulty members than they tolerate, up to twice as many.
   static let coalitions: [(count: Int, faulty: Int)] = [
-    (4, 2), (6, 2), (7, 3), (7, 4), (8, 4), (10, 4), (10, 6),
+    (4, 2), (6, 4), (7, 3), (7, 4), (8, 4), (10, 4), (10, 6),
   ]
 
   /// The faulty members and two groups of correct ones. Each group forms a quorum with the faulty.

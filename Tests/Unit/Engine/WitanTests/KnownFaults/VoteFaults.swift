@@ -102,7 +102,7 @@ struct VoteFaults {
   func f6ExactlyAQuorum(powers: [UInt64]) throws {
     let last = powers.count - 1
     let total = powers.reduce(0, +)
-    let needed = (total + (total - 1) / 3) / 2 + 1
+    let needed = 2 * total / 3 + 1
     var cluster = try ManualCluster(
       powers.count, powers: powers.map { VotingPower($0) }, faulty: Set(0..<last))
     let leader = cluster.genesis.members.leader(of: 0).index

@@ -65,12 +65,11 @@ struct QuorumTests {
     }
   }
 
-  @Test("The quorum is the smallest safe one")
-  func smallest() {
+  @Test("A network that survives some members that stop also survives as many that lie")
+  func margin() {
     for count in 1...200 {
-      let quorum = Quorum(total: VotingPower(UInt64(count)))
-      let less = Int(quorum.threshold.rawValue) - 1
-      #expect(2 * less - count <= quorum.faultBound.rawValue, "\(count)")
+      let size = Int(Quorum(total: VotingPower(UInt64(count))).threshold.rawValue)
+      #expect(2 * size - count > count - size, "\(count)")
     }
   }
 
@@ -82,7 +81,7 @@ struct QuorumTests {
       let bound = UInt128(quorum.faultBound.rawValue)
       let threshold = UInt128(quorum.threshold.rawValue)
       #expect(bound == (UInt128(total) - 1) / 3)
-      #expect(threshold == (UInt128(total) + bound) / 2 + 1)
+      #expect(threshold == 2 * UInt128(total) / 3 + 1)
       #expect(2 * threshold > UInt128(total) + bound && threshold <= UInt128(total) - bound)
     }
 

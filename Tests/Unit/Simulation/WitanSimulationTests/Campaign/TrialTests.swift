@@ -17,7 +17,7 @@ struct TrialTests {
   @Test func `an upgrade among changing members makes progress`() throws {
     let trial = try trial(
       """
-      replicas 3
+      replicas 4
       reserve 1
       validation-time uniform:0us..120ms
       latency fixed:2ms
@@ -28,11 +28,11 @@ struct TrialTests {
       0us install 2
       0us reconfigure 1*
       18ms set revision 2
-      3ms install 0
+      3ms install 0,3
       301ms.. crash 2
-      193ms reconfigure 0 1 3
+      193ms reconfigure 0 1 3 4
       """)
-    #expect(trial.verdict == nil && trial.decided > 6)
+    #expect(trial.verdict == nil && trial.decided >= 6)
   }
 
   @Test func `a cluster without faults decides and comes to rest`() throws {

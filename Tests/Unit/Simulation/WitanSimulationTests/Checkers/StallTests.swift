@@ -32,14 +32,14 @@ struct StallTests {
   }
 
   @Test func `progress is demanded if any quorum is connected`() throws {
-    var run = try run(6, seed: 6)
-    // The other replicas reach two of the quorum each, and look like a group of the same size.
+    var run = try run(7, seed: 6)
+    // The other replicas reach three of the quorum each, and look like a group of their own.
     run.cluster.fabric.cut(from: [0], to: [1, 4, 5])
     run.cluster.fabric.cut(from: [1], to: [2, 3])
     #expect(run.noProgressReason == nil)
-    #expect(run.diagnosis.description.contains("R0 and r1 are cut off from r2, r3, r4 and r5."))
+    #expect(run.diagnosis.description.contains("R0 and r1 are cut off from r2, r3, r4, r5 and r6."))
     run.cluster.fabric.cut(from: [2], to: [5])
-    #expect(run.noProgressReason == .noQuorum(connected: 3, needed: 4))
+    #expect(run.noProgressReason == .noQuorum(connected: 4, needed: 5))
   }
 
   @Test func `the search finds a connected quorum whenever there is one`() {
