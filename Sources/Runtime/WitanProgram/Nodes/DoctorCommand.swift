@@ -107,7 +107,7 @@ enum DoctorCommand {
     }
     let genesis = try Genesis(file: path)
     let key = try options.key.map { try KeyFile.read($0, remedy: "give the replica's key file") }
-    var members: [Member] = genesis.members.members
+    var membership = genesis.members
     var statuses: [ReplicaID: JSON] = [:]
     var health: NetworkHealth?
     if let peers = options.peers ?? options.follow, let key = key ?? .random() {
@@ -120,9 +120,11 @@ enum DoctorCommand {
         genesis: genesis, from: options.checkpoint.map { try TrustedCheckpoint(file: $0) },
         peers: addresses, key: key)
       statuses = try ClientOptions().wait { await client.statuses(within: .seconds(3)) }
-      members = client.members.members
+      membership = client.members
       health = NetworkHealth(of: client.members, statuses: statuses)
     }
+    if let warning = membership.faultWarning { output.warning(warning) }
+    let members = membership.members
     let owner = members.first { $0.key == key?.publicKey }?.id
     let replica = options.replica.map { ReplicaID($0) } ?? owner
     var findings: [Finding] = []

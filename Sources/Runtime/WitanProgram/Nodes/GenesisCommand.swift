@@ -17,7 +17,7 @@ struct GenesisCommand<Network: NetworkOptions>: Sendable {
       "create", .run, "create the genesis of a network",
       discussion: [
         "All nodes and clients of a network start with the same genesis. The members are numbered from 0 in "
-          + "the order of their keys. 3f + 1 members tolerate f faulty ones."
+          + "the order of their keys. Four members tolerate one that fails or lies, and seven tolerate two. With fewer than four, none may fail."
       ],
       options: Self(),
       parameters: [
@@ -63,13 +63,12 @@ struct GenesisCommand<Network: NetworkOptions>: Sendable {
     let genesis = try network.genesis(from: draft)
     try TextFile.create(out)
     try TextFile.write(genesis.encoded, to: out)
-    let tolerated = genesis.members.toleratedFailures(among: genesis.members.members.map(\.id))
-    output.show([
+    let facts = [
       Fact("network", .string(genesis.digest.hex), "network"),
       Fact("members", .count(genesis.members.count), "members"),
-      Fact("faultyTolerated", .count(tolerated ?? 0), "tolerated faults"),
-      Fact("file", .string(out), "file"),
-    ])
+    ]
+    ShowCommand.show(
+      facts + genesis.members.toleranceFacts + [Fact("file", .string(out), "file")], to: output)
     return .success
   }
 }

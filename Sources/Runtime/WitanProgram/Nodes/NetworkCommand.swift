@@ -40,8 +40,8 @@ package enum NetworkCommand {
       ],
       examples: [
         Example(
-          "witan network create --keys a.key,b.key --out genesis",
-          "creates a network of two members"),
+          "witan network create --keys a.key,b.key,c.key,d.key --out genesis",
+          "creates a network of four members"),
         Example(
           "witan network --cluster net show", "prints the members, parameters and pending changes"),
       ],
@@ -157,7 +157,11 @@ package enum NetworkCommand {
           "--key is missing", remedy: "give the key file of an administrator or a member")
       }
       let client = try client(options, mayLackKey: own.file != nil)
-      let change = try make(own, options.wait { try await client.governance() })
+      let governance = try options.wait { try await client.governance() }
+      let change = try make(own, governance)
+      if let warning = governance.faultWarning(after: change) {
+        output.warning("after this change, \(warning)")
+      }
       if let file = own.file {
         try OfflineCommands.prepare(change, in: file, with: client, options, output)
       } else {

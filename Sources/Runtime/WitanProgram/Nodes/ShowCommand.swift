@@ -58,7 +58,6 @@ enum ShowCommand {
 
   private static func facts(of genesis: Genesis, founding: JSON?) -> [Fact] {
     let members = genesis.members.members
-    let tolerated = genesis.members.toleratedFailures(among: members.map(\.id)) ?? 0
     var facts = [
       Fact("network", .string(genesis.digest.hex), "network"),
       Fact("name", .string(genesis.name), "name", genesis.name.quoted),
@@ -83,10 +82,7 @@ enum ShowCommand {
         Fact("inheritedState", .string(state.applicationRoot.hex), "with the state"),
       ]
     }
-    facts +=
-      list("members", "member", members) + [
-        Fact("faultyTolerated", .count(tolerated), "tolerated faults")
-      ]
+    facts += list("members", "member", members) + genesis.members.toleranceFacts
     facts +=
       list("followers", "follower", genesis.followers)
       + administrators(genesis.administrators, among: members)
@@ -98,8 +94,8 @@ enum ShowCommand {
 
   private static func facts(of governance: Governance) -> [Fact] {
     let members = governance.members.members
-    var facts =
-      list("members", "member", members) + list("followers", "follower", governance.followers)
+    var facts = list("members", "member", members) + governance.members.toleranceFacts
+    facts += list("followers", "follower", governance.followers)
     if governance.followers.count >= Governance.listedFollowers {
       facts.append(.text("followers", "further ones aren't listed"))
     }
@@ -132,11 +128,13 @@ enum ShowCommand {
         members.first { $0.key == key }.map { "\($0.id)" } ?? key.hex
       }
       let command = open.change?.arguments.map { "\(program) network \($0)" }
+      let warning = open.change.flatMap(governance.faultWarning(after:))
       return [
         Fact(
           "change",
           .string(open.change?.words(among: members) ?? "one that is too long to be listed"),
           "open change"),
+        Fact("faultWarning", .optional(warning, JSON.string), warning == nil ? nil : "  warning"),
         Fact(
           "approvers", .strings(open.approvers.map(\.hex)), "  approved by",
           approvers.listed(by: "and")),
