@@ -12,6 +12,8 @@ public struct Term: Hashable, Sendable, CustomStringConvertible {
     case symbol(Symbol)
     /// A value in SMT-LIB syntax.
     case literal(String)
+    /// A number that its sort can't hold. No solver accepts its text.
+    case outOfRange(Int, width: UInt32)
     /// A predefined SMT-LIB function, such as `+` or `and`, applied to operands.
     case apply(String, [Term])
     case call(Symbol, [Term])
@@ -49,6 +51,7 @@ public struct Term: Hashable, Sendable, CustomStringConvertible {
     switch node {
     case .symbol(let symbol): symbol.spelling
     case .literal(let text): text
+    case .outOfRange(let value, let width): "|\(value) doesn't fit into \(width) bits|"
     case .apply(let name, let terms):
       "(\(name) \(terms.map(\.text).joined(separator: " ")))"
     case .call(let symbol, let terms):
@@ -73,7 +76,7 @@ public struct Term: Hashable, Sendable, CustomStringConvertible {
 
   private func collect(_ found: inout [Symbol], _ known: inout Set<Symbol>, bound: Set<Symbol>) {
     switch node {
-    case .literal: break
+    case .literal, .outOfRange: break
     case .symbol(let symbol):
       if !bound.contains(symbol), known.insert(symbol).inserted { found.append(symbol) }
     case .apply(_, let terms):
@@ -83,6 +86,16 @@ public struct Term: Hashable, Sendable, CustomStringConvertible {
       for term in terms { term.collect(&found, &known, bound: bound) }
     case .quantified(_, let symbols, let body):
       body.collect(&found, &known, bound: bound.union(symbols))
+    }
+  }
+
+  /// Whether this term contains a number that its sort can't hold.
+  var hasNumberOutOfRange: Bool {
+    switch node {
+    case .symbol, .literal: false
+    case .outOfRange: true
+    case .apply(_, let terms), .call(_, let terms): terms.contains(where: \.hasNumberOutOfRange)
+    case .quantified(_, _, let body): body.hasNumberOutOfRange
     }
   }
 
@@ -100,13 +113,16 @@ extension Term {
 
   public static func bits(_ name: String, width: UInt32) -> Term { variable(name, .bits(width)) }
 
-  /// A numeric literal. For bit vectors the value is taken modulo 2^width.
+  /// A numeric literal. Bit vectors are unsigned: a claim with a number that is negative or too large
+  /// for them is refused. Otherwise `byte < 256` would mean `byte < 0`, from which anything follows.
   public static func number(_ value: Int, _ sort: Sort = .int) -> Term {
     let magnitude = "\(value.magnitude)"
     switch sort {
     case .bits(let width):
-      let digits = "(_ bv\(magnitude) \(width))"
-      return Term(.literal(value < 0 ? "(bvneg \(digits))" : digits), sort)
+      guard value >= 0, value >> width == 0 else {
+        return Term(.outOfRange(value, width: width), sort)
+      }
+      return Term(.literal("(_ bv\(magnitude) \(width))"), sort)
     case .real: return Term(.literal(value < 0 ? "(- \(magnitude).0)" : "\(magnitude).0"), sort)
     default: return Term(.literal(value < 0 ? "(- \(magnitude))" : magnitude), sort)
     }

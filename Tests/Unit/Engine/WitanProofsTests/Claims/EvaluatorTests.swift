@@ -63,6 +63,7 @@ struct EvaluatorTests {
     case .bool: return number > 0 ? .true : .false
     case .real: return Term(.literal("\(abs(number)).25"), .real)
     case .array: return Term(.apply("(as const \(array))", [.number(number % 2)]), array)
+    case .bits(let width): return .number(number & (1 << Int(width) - 1), sort)
     default: return .number(number, sort)
     }
   }

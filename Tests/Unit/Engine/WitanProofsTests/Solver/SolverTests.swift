@@ -24,10 +24,23 @@ struct SolverTests {
       ])
     #expect(Term.int("a b").text == "|a b|")
     #expect(Term.number(-3).text == "(- 3)")
-    #expect(Term.number(-3, .bits(4)).text == "(bvneg (_ bv3 4))")
+    #expect(Term.number(15, .bits(4)).text == "(_ bv15 4)")
     #expect((Term.bits("b", width: 4) / 3 < 2).text == "(bvult (bvudiv b (_ bv3 4)) (_ bv2 4))")
     #expect(Term.sum([]).text == "0")
     #expect(Term.all([]).text == "true")
+  }
+
+  @Test(
+    arguments: [
+      (8, 255, true), (8, 256, false), (64, -100, false), (64, .max, true), (200, .max, true),
+      (1, 2, false),
+    ] as [(UInt32, Int, Bool)])
+  func `a claim is refused if a number doesn't fit its bit vector`(
+    width: UInt32, number: Int, fits: Bool
+  ) {
+    let word = Term.bits("word", width: width)
+    let claim = try? Claim("a bound") { Assume(Term.forAll(word, holds: word < number)) }
+    #expect((claim != nil) == fits)
   }
 
   @Test func `a sort error spoils only its own context`() throws {
