@@ -14,8 +14,10 @@ final class ValueSource {
   private let model: Precedent?
 
   private static let numbers = [0, 1, 1, 1, 2, 2, 2, 3, 5, 10, 100, 3_600, 1_000_000]
+  /// The two spellings of é are equal as strings, but differ as keys.
   private static let texts = [
-    "", "a", "a", "a", "b", "b", "ab", "A", "é", "hello world", "1.0.0", "a@example.org",
+    "", "a", "a", "a", "b", "b", "ab", "A", "\u{E9}", "e\u{301}", "hello world", "1.0.0",
+    "a@example.org",
   ]
 
   init(
@@ -65,6 +67,8 @@ final class ValueSource {
     var changed: Any = value
     if let number = value as? any FixedWidthInteger {
       changed = step(number)
+    } else if let text = value as? String, text == "\u{E9}" {
+      changed = text.utf8.count == 2 ? "e\u{301}" : "\u{E9}"
     } else if let text = value as? String, let last = text.utf8.last, last < UInt8(ascii: "z") {
       changed = String(decoding: Array(text.utf8.dropLast()) + [last + 1], as: UTF8.self)
     } else if let bytes = value as? [UInt8] {
