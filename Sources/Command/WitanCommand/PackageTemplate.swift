@@ -240,6 +240,14 @@ struct PackageTemplate {
 
     A network's rules change only by an upgrade. While you develop, delete `net` after you change them.
 
+    ## Ship it
+
+    All members must compute the same results, so they need the same version of Swift's libraries. This builds a program that contains them:
+
+    ```sh
+    swift build --configuration release --static-swift-stdlib
+    ```
+
     ## Break it
 
     `\(testCommand)` runs a unit test and an attack.

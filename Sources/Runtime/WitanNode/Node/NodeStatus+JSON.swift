@@ -23,6 +23,7 @@ extension NodeStatus {
       "stateProblem": .optional(stateProblem, JSON.string),
       "lastScrubMillis": .optional(lastScrub) { .unsigned($0.rawValue / 1_000) },
       "alarmProblem": .optional(alarmProblem, JSON.string),
+      "swift": .string(swiftVersion),
       "executedRequests": .unsigned(metrics.executedRequests),
       "fetchedBytes": .unsigned(metrics.fetchedBytes),
       "viewChanges": .unsigned(metrics.viewChanges),

@@ -91,6 +91,9 @@ package enum ClientCommand {
           number("view", "view"), number("leader", "leader"), number("executed", "block"),
           number("stable", "checkpoint"), number("waitingRequests", "waiting"),
           number("executedRequests", "requests"),
+          Fact(
+            "swift", status?["swift"] ?? nil, "Swift",
+            status?["swift"]?.string.map { String($0.harmless.prefix(8)) } ?? "-"),
           Fact("fetchedBytes", status?["fetchedBytes"] ?? nil),
           Fact("migration", status?["migration"] ?? nil),
           Fact("stuckBlock", status?["stuckBlock"] ?? nil),
@@ -122,6 +125,9 @@ package enum ClientCommand {
       if let problem = statuses[id]?["solverProblem"]?.string {
         output.line("\(id) judges no claims: \(problem.harmless)")
       }
+    }
+    if Set(replicas.compactMap { statuses[$0]?["swift"]?.string }).count > 1 {
+      output.line("The nodes run different versions of Swift, and may compute different states.")
     }
     return statuses.isEmpty ? .environment : .success
   }

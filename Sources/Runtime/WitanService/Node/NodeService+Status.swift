@@ -55,7 +55,7 @@ extension NodeService {
       "stuckBlock": .optional(.count), "unheard": [.count],
       "convicted": [.count], "clockOffsetMillis": .number, "lagMillis": .count, "follows": .flag,
       "source": .optional(.count), "alarmProblem": .optional(.text),
-      "stateProblem": .optional(.text), "lastScrubMillis": .optional(.count),
+      "swift": .text, "stateProblem": .optional(.text), "lastScrubMillis": .optional(.count),
     ]
     return RPCMethod(
       "node_getStatus", "The network, the view, the leader and the last block.", returns: result,
