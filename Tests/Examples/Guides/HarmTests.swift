@@ -5,7 +5,8 @@ import WitanNodeProofs
 /// Passes its commands on, and forgets the bank's claims and alarms.
 private struct Forgetful: ReplicatedApplication {
   typealias Failure = Bank.Denied
-  static let settings = Settings(name: "bank", revision: 2)
+  static let settings = Settings(
+    name: "bank", revision: 2, dropped: Bank.settings.tables.map(\.name))
   let former: Bank
 
   func migrate(in tx: inout Transaction) {}

@@ -2,32 +2,43 @@ import Testing
 import WitanTesting
 
 struct FirstShop: ReplicatedApplication {
-  enum Command: Codable { case price(item: UInt8, euros: UInt16) }
-  static let settings = Settings(name: "shop")
-  static let euros = Table<UInt8, Int>("prices", .public)
+  enum Command: Codable { case price(item: UInt8, euros: UInt16), open(Bool) }
+  struct Item: Codable { var euros: Int, seller: PublicKey }
+  static let items = Table<UInt8, Item>("items", .public).indexed(by: \.seller, "seller")
+  static let isOpen = Row<Bool>("open", .public)
+  static let settings = Settings(name: "shop", tables: [items, isOpen])
 
   func apply(_ command: Command, in tx: inout Transaction) throws -> Done {
-    if case .price(let item, let euros) = command { try tx.set(Self.euros[item], to: Int(euros)) }
+    switch command {
+    case .price(let id, let euros):
+      try tx.set(Self.items[id], to: Item(euros: Int(euros), seller: tx.sender))
+    case .open(let isOpen): try tx.set(Self.isOpen, to: isOpen)
+    }
     return Done()
   }
 }
 
 struct Shop: ReplicatedApplication {
-  enum Command: Codable { case price(item: UInt8, euros: UInt16), discount(item: UInt8) }
-  static let settings = Settings(name: "shop", revision: 2)
-  static let prices = Table<UInt8, Int>("prices", .public)
+  enum Command: Codable {
+    case price(item: UInt8, euros: UInt16), open(Bool), discount(item: UInt8)
+  }
+  struct Item: Codable { var cents: Int, seller: PublicKey }
+  static let items = Table<UInt8, Item>("items", .public).indexed(by: \.seller, "seller")
+  static let settings = Settings(name: "shop", revision: 2, tables: [items, FirstShop.isOpen])
   let former = FirstShop()
 
   func migrate(in tx: inout Transaction) throws {
-    for (item, euros) in try tx[FirstShop.euros.all, limit: .max] {
-      try tx.set(Self.prices[item], to: 100 * euros)
+    for (id, old) in try tx[FirstShop.items.all, limit: .max] {
+      try tx.set(Self.items[id], to: Item(cents: 100 * old.euros, seller: old.seller))
     }
   }
 
   func apply(_ command: Command, in tx: inout Transaction) throws -> Done {
     switch command {
-    case .price(let item, let euros): try tx.set(Self.prices[item], to: 100 * Int(euros))
-    case .discount(let item): try tx.update(Self.prices[item]) { $0 /= 2 }
+    case .price(let id, let euros):
+      try tx.set(Self.items[id], to: Item(cents: 100 * Int(euros), seller: tx.sender))
+    case .open(let isOpen): try tx.set(FirstShop.isOpen, to: isOpen)
+    case .discount(let id): try tx.update(Self.items[id]) { $0.cents /= 2 }
     }
     return Done()
   }
@@ -35,20 +46,32 @@ struct Shop: ReplicatedApplication {
   func mayRead(_ rows: RowRange, by reader: PublicKey, in state: Snapshot) -> Bool { false }
 }
 
-struct TidyShop: ReplicatedApplication {
+struct SafeShop: ReplicatedApplication {
   enum Command: Codable {
-    case price(item: UInt8, euros: UInt16), discount(item: UInt8), remove(item: UInt8)
+    case price(item: UInt8, euros: UInt16), open(Bool), discount(item: UInt8), recall(item: UInt8)
   }
-  static let settings = Settings(name: "shop", revision: 3)
+  struct Item: Codable { var cents: Int, seller: PublicKey, recalled: Timestamp? }
+  static let items = Table<UInt8, Item>("items", .public)
+    .indexed(by: \.seller, "seller").indexed(by: \.recalled, "recalled")
+  static let settings = Settings(name: "shop", revision: 3, tables: [items, FirstShop.isOpen])
   let former = Shop()
 
   func migrate(in tx: inout Transaction) {}
 
   func apply(_ command: Command, in tx: inout Transaction) throws -> Done {
-    guard case .remove(let item) = command else {
-      return try former.apply(CBOR.decode(from: CBOR.encode(command)), in: &tx[as: Shop.self])
+    switch command {
+    case .recall(let id):
+      let now = tx.now
+      try tx.update(Self.items[id]) { $0.recalled = now }
+    case .discount(let id): try tx.update(Self.items[id]) { $0.cents /= 2 }
+    case .price(let id, let euros):
+      let recalled = try tx[Self.items[id]]?.recalled
+      let item = Item(cents: 100 * Int(euros), seller: tx.sender, recalled: recalled)
+      try tx.set(Self.items[id], to: item)
+    case .open:
+      return try former.apply(
+        CBOR.decodeStrictly(from: CBOR.encode(command)), in: &tx[as: Shop.self])
     }
-    try tx.delete(Shop.prices[item])
     return Done()
   }
 
@@ -57,13 +80,47 @@ struct TidyShop: ReplicatedApplication {
   }
 }
 
+/// Passes all old commands on to its former, whose type of row lacks the new field.
+private struct CarelessShop: ReplicatedApplication {
+  static let settings = SafeShop.settings
+  let former = Shop()
+
+  func migrate(in tx: inout Transaction) {}
+
+  func apply(_ command: SafeShop.Command, in tx: inout Transaction) throws -> Done {
+    if case .recall = command { return try SafeShop().apply(command, in: &tx[as: SafeShop.self]) }
+    return try former.apply(CBOR.decode(from: CBOR.encode(command)), in: &tx[as: Shop.self])
+  }
+
+  func mayRead(_ rows: RowRange, by reader: PublicKey, in state: Snapshot) -> Bool { false }
+}
+
+/// A revision that differs from its former only in its settings.
+private struct Reconfigured<Former: ReplicatedApplication>: ReplicatedApplication {
+  static var settings: Settings { settingsOfRevision }
+  let former: Former
+
+  func migrate(in tx: inout Transaction) {}
+  func apply(_ command: Done, in tx: inout Transaction) -> Done { Done() }
+  func mayRead(_ rows: RowRange, by reader: PublicKey, in state: Snapshot) -> Bool { false }
+}
+
+@TaskLocal private var settingsOfRevision = ApplicationSettings(name: "")
+
+private struct Chronicle: ReplicatedApplication {
+  static let settings = Settings(
+    name: "shop", tables: [Shop.items], keptEvents: 50, sharesRequests: false)
+
+  func apply(_ command: Done, in tx: inout Transaction) -> Done { Done() }
+}
+
 private struct FlawedShop: ReplicatedApplication {
   /// Each with a part of its report.
   enum Flaw: String, CaseIterable {
-    case noMigration = "doesn't hold after the upgrade"
+    case noConversion = "doesn't hold after the upgrade"
     case lostPrices = "broke the rule"
     case otherType = "`migrate` was aborted"
-    case randomMigration = "different rows of 'prices' in `migrate`"
+    case randomMigration = "different rows of 'items' in `migrate`"
   }
 
   static let settings = Shop.settings
@@ -71,19 +128,17 @@ private struct FlawedShop: ReplicatedApplication {
   let flaw: Flaw
 
   func migrate(in tx: inout Transaction) throws {
-    for (item, euros) in try tx[Shop.prices.all, limit: .max] where flaw != .noMigration {
-      try tx.set(
-        Shop.prices[item], to: 100 * (flaw == .randomMigration ? .random(in: 0...1_000_000) : euros)
-      )
-      if flaw == .lostPrices { try tx.delete(Shop.prices[item]) }
-      if flaw == .otherType { _ = try tx[Table<UInt8, String>("prices", .public)[item]] }
+    for (id, old) in try tx[FirstShop.items.all, limit: .max] {
+      let euros = flaw == .randomMigration ? .random(in: 0...1_000_000) : old.euros
+      let item = Shop.Item(cents: flaw == .noConversion ? euros : 100 * euros, seller: old.seller)
+      try tx.set(Shop.items[id], to: flaw == .lostPrices ? nil : item)
+      if flaw == .otherType { _ = try tx[Table<UInt8, String>("items", .public)[id]] }
     }
   }
 
   func apply(_ command: Shop.Command, in tx: inout Transaction) throws -> Done {
-    guard case .price(let item, let euros) = command else { return Done() }
-    try tx.set(Shop.prices[item], to: Int(euros) * 100)
-    return Done()
+    guard case .price = command else { return Done() }
+    return try Shop().apply(command, in: &tx[as: Shop.self])
   }
 
   func mayRead(_ rows: RowRange, by reader: PublicKey, in state: Snapshot) -> Bool { false }
@@ -91,26 +146,70 @@ private struct FlawedShop: ReplicatedApplication {
 
 @Suite(.property { $0.isSaving = false })
 private struct UpgradeTests {
-  @Test(.cases(12)) func `a correct revision passes`() async throws {
+  @Test(.cases(12)) func `correct revisions pass`() async throws {
     try await attack(Shop())
+    try await attack(SafeShop())
   }
 
-  @Test func `a revision passes its former's commands on`() throws {
-    var shop = try Sandbox(TidyShop())
-    for command: TidyShop.Command in [
-      .price(item: 1, euros: 3), .price(item: 2, euros: 5), .discount(item: 1), .remove(item: 2),
+  @Test func `a revision keeps its former's commands, and its own field`() throws {
+    var shop = try Sandbox(SafeShop())
+    for command: SafeShop.Command in [
+      .price(item: 1, euros: 5), .recall(item: 1), .price(item: 1, euros: 3), .discount(item: 1),
+      .open(true),
     ] {
       try shop.submit(command, by: "ada")
     }
-    #expect(shop[Shop.prices.all].map(\.value) == [150])
+    #expect(shop[SafeShop.items[by: \.recalled]].map(\.value.cents) == [150])
+    #expect(shop[FirstShop.isOpen] == true)
+  }
+
+  @Test(arguments: [true, false])
+  func `former code can't drop a new field, whether or not it reads the row`(reads: Bool) throws {
+    var shop = try Sandbox(CarelessShop())
+    try shop.submit(.price(item: 1, euros: 5), by: "ada")
+    try shop.submit(.recall(item: 1), by: "ada")
+    #expect(throws: Aborted.unknownField(table: "items", name: "recalled")) {
+      try shop.submit(reads ? .discount(item: 1) : .price(item: 1, euros: 3), by: "ada")
+    }
+  }
+
+  @Test func `an attack finds such a command without any promise`() async throws {
+    let report = try await examineAttack(CarelessShop())
+    #expect(report.failures.first?.failure.message.contains("\"recalled\"") == true, "\(report)")
+  }
+
+  @Test func `a revision that loses a setting is refused, with the line to add`() {
+    func objection(
+      name: String = "shop", tables: [any AnyTable] = [Shop.items], dropped: [String] = [],
+      keptEvents: UInt64? = 50, sharesRequests: Bool = false
+    ) -> String {
+      let settings = ApplicationSettings(
+        name: name, revision: 2, tables: tables, dropped: dropped, keptEvents: keptEvents,
+        sharesRequests: sharesRequests)
+      return $settingsOfRevision.withValue(settings) {
+        do { _ = try Sandbox(Reconfigured(former: Chronicle())) } catch { return "\(error)" }
+        return "none"
+      }
+    }
+    let bare = Table<UInt8, Shop.Item>("items", .public)
+    #expect(objection() == "none")
+    #expect(objection(name: "store").contains(#"`name: "shop"`"#))
+    #expect(objection(sharesRequests: true).contains("`sharesRequests: false`"))
+    #expect(objection(keptEvents: nil).contains("`keptEvents: 50`"))
+    #expect(objection(keptEvents: 7) == "none")
+    #expect(objection(tables: []).contains("lacks the table 'items'"))
+    #expect(objection(tables: [Table<UInt8, Shop.Item>("items")]).contains("same access"))
+    #expect(objection(tables: [], dropped: ["items"]) == "none")
+    #expect(objection(tables: [bare]).contains(#"`.indexed(by: …, "seller")`"#))
+    #expect(objection(tables: [bare], dropped: ["items.seller"]) == "none")
   }
 
   @Test(arguments: FlawedShop.Flaw.allCases)
   func `each mistake of a revision is found in one step`(flaw: FlawedShop.Flaw) async throws {
     let report = try await examineAttack(
       FlawedShop(flaw: flaw),
-      .migration("all stay") { $0[Shop.prices.all].count == $1[Shop.prices.all].count },
-      .invariant("cents") { $0[Shop.prices.all].allSatisfy { $0.value.isMultiple(of: 100) } })
+      .migration("all stay") { $0[FirstShop.items.all].count == $1[Shop.items.all].count },
+      .invariant("cents") { $0[Shop.items.all].allSatisfy { $0.value.cents.isMultiple(of: 100) } })
     let failed = try #require(report.failures.first, "\(report)")
     #expect(failed.failure.message.contains(flaw.rawValue) && failed.drawn.count <= 1, "\(report)")
   }

@@ -12,6 +12,9 @@ public enum Aborted: Error, Hashable, Codable, CustomStringConvertible {
   case unwritable(table: String)
   /// A row doesn't have the table's types.
   case unreadable(table: String)
+  /// A row has a field or enumeration case that the type which reads it lacks. Writing the row back
+  /// would lose it.
+  case unknownField(table: String, name: String)
   /// A read has found nothing, in a table that the revision in effect doesn't list in its settings.
   case noTable(name: String)
   /// The table has no index for this look-up in the revision in effect.
@@ -43,6 +46,8 @@ public enum Aborted: Error, Hashable, Codable, CustomStringConvertible {
     case .unwritable(let table): "a row of '\(table)' \(limit); split it into several rows"
     case .unreadable(let table):
       "a row of '\(table)' has other types; give each table its own name, and make new fields optional"
+    case .unknownField(let table, let name):
+      "a row of '\(table)' has the field or case \(name.debugDescription), which the type that reads it would drop; read it with the new type instead of calling the former revision, or remove the field in migrate"
     case .noTable(let name):
       "there is no table '\(name)' with this access; correct it, or list it in the application's settings"
     case .noIndex(let table):

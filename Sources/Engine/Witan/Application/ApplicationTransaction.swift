@@ -29,6 +29,8 @@ public struct ApplicationTransaction<App: ReplicatedApplication> {
   /// The tables whose indexes each write must update. They are those of the revision in effect,
   /// even while it passes a command on to a former revision's code.
   var indexedTables: [TableLayout] = []
+  /// Whether a revision has passed this transaction on to the code of a former one.
+  private var isPassedOn = false
 
   init(
     _ map: consuming StateMap, sender: PublicKey, now: Timestamp, block: SequenceNumber, budget: Int
@@ -94,8 +96,10 @@ public struct ApplicationTransaction<App: ReplicatedApplication> {
   }
 
   @usableFromInline
-  mutating func write(_ value: some Encodable, at key: [UInt8]) throws {
+  mutating func write<Value: Codable>(_ value: Value, at key: [UInt8]) throws {
     try requireLength(of: key)
+    // Former code that replaces a row without reading it would also drop the row's new fields.
+    if isPassedOn, let old = try state.read(key) { _ = try state.decode(old, of: key) as Value }
     guard let bytes = try? CBOR.encode(value), key.count + bytes.count <= Bounds.rowBytes else {
       throw state.meter.abort(.unwritable(table: RowRange(prefix: key).table))
     }
@@ -158,22 +162,26 @@ public struct ApplicationTransaction<App: ReplicatedApplication> {
   /// This transaction, typed for another application with the same type of events. A revision uses
   /// it to pass a command on to its former one: `former.apply(command, in: &tx[as: Former.self])`.
   /// Alarms that the other application sets are still delivered to this application's `wake`.
+  /// In a former revision, each write also reads its row, and is aborted if it would drop one of the row's fields.
   public subscript<Other>(as _: Other.Type) -> ApplicationTransaction<Other>
   where Other.Event == App.Event {
     get {
       var copy = self
-      return ApplicationTransaction<Other>(taking: &copy)
+      return ApplicationTransaction<Other>(
+        taking: &copy, isPassedOn: isPassedOn || App.follows(Other.self))
     }
     _modify {
-      var other = ApplicationTransaction<Other>(taking: &self)
-      defer { self = Self(taking: &other) }
+      let wasPassedOn = isPassedOn
+      var other = ApplicationTransaction<Other>(
+        taking: &self, isPassedOn: wasPassedOn || App.follows(Other.self))
+      defer { self = Self(taking: &other, isPassedOn: wasPassedOn) }
       yield &other
     }
   }
 
   /// Takes over another application's transaction. The state, events and alarms are moved out of
   /// `other`, so that later writes don't trigger copy-on-write.
-  private init<Other>(taking other: inout ApplicationTransaction<Other>)
+  private init<Other>(taking other: inout ApplicationTransaction<Other>, isPassedOn: Bool)
   where Other.Event == App.Event {
     sender = other.sender
     now = other.now
@@ -190,6 +198,7 @@ public struct ApplicationTransaction<App: ReplicatedApplication> {
     readableBytes = other.readableBytes
     keepsEvents = other.keepsEvents
     indexedTables = other.indexedTables
+    self.isPassedOn = isPassedOn
   }
 
   // MARK: The engine's part

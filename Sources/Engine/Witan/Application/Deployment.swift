@@ -81,9 +81,9 @@ public struct Deployment: Sendable {
       )
     }
     guard !isFirst else { return [Revision(application)] }
-    guard own.name == former.name, own.sharesRequests == former.sharesRequests else {
+    if let objection = own.objection(toFollowing: former) {
       throw InvalidRevision(
-        description: "\(App.self) must have the same name and sharesRequests as \(App.Former.self)")
+        description: "\(App.self), which follows \(App.Former.self), \(objection)")
     }
     // A revision inherits nothing, so it must declare each optional function (hook) that its former
     // revision declares. `start` is exempt, because it only creates the network's initial state.
@@ -94,16 +94,6 @@ public struct Deployment: Sendable {
         description:
           "\(App.self) lacks \(lost.joined(separator: ", ")), which \(App.Former.self) has; a revision inherits nothing, so declare each again"
       )
-    }
-    let formerKeys = former.tables.flatMap(\.keyTypes)
-    // A table or index must keep its type of key. Otherwise a client of the other revision would
-    // encode keys differently, find no row, and could even get a proof that an existing row is
-    // absent.
-    for key in own.tables.flatMap(\.keyTypes)
-    where formerKeys.contains(where: { $0.prefix == key.prefix && $0.type != key.type }) {
-      throw InvalidRevision(
-        description:
-          "the \(key.owner) has another type of key than in \(App.Former.self); give it a new name")
     }
     return try [Revision(application)] + revisions(of: application.former)
   }
@@ -329,7 +319,8 @@ public struct Deployment: Sendable {
     else { return nil }
     do {
       let rows = try RowList(range, limit: limit, in: state.countingPages)
-      if rows.keys.isEmpty, try state.listsTable(of: range) == false {
+      // Each proof has the list of tables, from which other clients learn the form of the keys.
+      if try state.listsTable(of: range) == false, rows.keys.isEmpty {
         throw Aborted.noTable(name: range.table)
       }
       return CallResult(rows, limit: .max).encoded

@@ -197,15 +197,23 @@ public struct ApplicationSettings: Sendable {
   /// and the application's command-line program reads them by name. List either all tables or none.
   /// The absence of a row can be proved only for a listed table.
   public let tables: [TableLayout]
+  /// The tables and indexes of the former revision that this one gives up on purpose, as in
+  /// `["orders", "prices.byAmount"]`. A revision that lacks any other is refused.
+  public let dropped: [String]
   let indexedTables: [TableLayout]
+  /// False if `keptEvents` has its default value only because it was left out.
+  let statesKeptEvents: Bool
 
+  /// By default, a million events are kept.
   public init(
-    name: String, revision: Int = 1, tables: [any AnyTable] = [], keptEvents: UInt64 = 1_000_000,
-    sharesRequests: Bool = true
+    name: String, revision: Int = 1, tables: [any AnyTable] = [], dropped: [String] = [],
+    keptEvents: UInt64? = nil, sharesRequests: Bool = true
   ) {
     self.name = name
     self.revision = revision
-    self.keptEvents = keptEvents
+    self.dropped = dropped
+    self.keptEvents = keptEvents ?? 1_000_000
+    statesKeptEvents = keptEvents != nil
     self.sharesRequests = sharesRequests
     self.tables = tables.map(\.layout)
     indexedTables = self.tables.filter { !$0.indexes.isEmpty }

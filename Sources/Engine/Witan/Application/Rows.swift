@@ -30,11 +30,16 @@ public struct Rows<Key: OrderedKey & Sendable, Value: Codable & Sendable>: Senda
     return RowCursor(bytes: bytes)
   }
 
+  func decodeKey(_ key: [UInt8]) throws -> Key {
+    var rest = key.dropFirst(1 + Int(key.first ?? 0) & 0x7F)
+    return try Key(key: &rest)
+  }
+
+  /// Decodes a row for a client, which may be older than the row, and ignores unknown fields.
   package func decode(
     _ key: [UInt8], _ value: [UInt8]
   ) throws(Aborted) -> (key: Key, value: Value) {
-    var rest = key.dropFirst(1 + Int(key.first ?? 0) & 0x7F)
-    do { return try (Key(key: &rest), CBOR.decode(from: value)) } catch {
+    do { return try (decodeKey(key), CBOR.decode(from: value)) } catch {
       throw .unreadable(table: range.table)
     }
   }

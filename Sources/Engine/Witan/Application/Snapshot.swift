@@ -45,8 +45,7 @@ public struct Snapshot {
       do {
         while found.count < limit, let row = try reader.next() {
           try meter.charge(rows: row.entry == nil ? 1 : 2, bytes: row.key.count + row.value.count)
-          try meter.charge(itemsOf: row.value)
-          found.append(try rows.decode(row.key, row.value))
+          found.append((try rows.decodeKey(row.key), try decode(row.value, of: row.key)))
         }
       } catch { throw meter.abort(error as? Aborted ?? .unreadable(table: rows.range.table)) }
       return found
@@ -75,10 +74,16 @@ public struct Snapshot {
     return try bytes(of: key)
   }
 
+  /// Refuses a row with a field that the type doesn't read. Otherwise the code of a former revision
+  /// would overlook a new field, and delete it when it writes the row back.
   @usableFromInline
   func decode<Value: Decodable>(_ bytes: [UInt8], of key: [UInt8]) throws -> Value {
     try meter.charge(itemsOf: bytes)
-    do { return try CBOR.decode(Value.self, from: bytes) } catch {
+    do { return try CBOR.decodeStrictly(Value.self, from: bytes) } catch Aborted.unexpected(
+      let name)
+    {
+      throw meter.abort(.unknownField(table: RowRange(prefix: key).table, name: name))
+    } catch {
       throw meter.abort(.unreadable(table: RowRange(prefix: key).table))
     }
   }

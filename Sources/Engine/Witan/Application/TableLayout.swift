@@ -31,14 +31,6 @@ public struct TableLayout: Sendable {
   public var name: String { RowRange(prefix: prefix).table }
   public var access: Access { RowRange(prefix: prefix).isPublic ? .public : .private }
 
-  /// The name of the key type of the table, and of the field type of each index. An upgrade
-  /// compares them with those of the former revision. `owner` names the table or index for error
-  /// messages.
-  var keyTypes: [(owner: String, prefix: [UInt8], type: String)] {
-    [("table '\(name)'", prefix, "\(keyType)")]
-      + indexes.map { ("index '\($0.name)'", $0.prefix, "\($0.fieldType)") }
-  }
-
   /// The keys of a row's entries in all indexes.
   package func entries(ofRow key: [UInt8], with bytes: [UInt8]?) throws(Aborted) -> [[UInt8]] {
     guard let bytes else { return [] }

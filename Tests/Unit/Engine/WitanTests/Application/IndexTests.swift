@@ -58,7 +58,8 @@ private struct Stock: ReplicatedApplication {
 private struct LastStock: ReplicatedApplication {
   typealias Failure = Stock.Failure
   static let grams = Table<UInt8, Int8>("parts").indexed(by: \.self, "weight")
-  static let settings = Settings(name: "stock", revision: 3, tables: [grams])
+  static let settings = Settings(
+    name: "stock", revision: 3, tables: [grams], dropped: ["parts.shelf"])
   let former = Stock()
 
   func migrate(in tx: inout Transaction) throws {
@@ -79,7 +80,13 @@ private protocol TableChange: Sendable {
 /// Replaces the declaration of the table.
 private struct ChangedStock<Change: TableChange>: ReplicatedApplication {
   typealias Failure = Stock.Failure
-  static var settings: Settings { Settings(name: "stock", revision: 3, tables: [Change.table]) }
+  static var settings: Settings {
+    Settings(
+      name: "stock", revision: 3, tables: [Change.table],
+      dropped: Stock.settings.tables.flatMap { table in
+        [table.name] + table.indexes.map { "\(table.name).\($0.name)" }
+      })
+  }
   let former = Stock()
   var deletesParts = false
 
