@@ -222,10 +222,11 @@ class Gateway(unittest.TestCase):
         self.open(self.gateway, "secret")
         self.assertEqual(self.script("""
             await client.call({ claim: { namespace: 'secret' } }, { propose: { namespace: 'secret', version: '1', digest: new Uint8Array(32) } })
-            const open = witan.range('releases'), hide = key => key.with(0, key[0] | 0x80)
-            const attempts = [open, { ...open, start: hide(open.start), end: hide(open.end) }, { ...open, end: Uint8Array.of(255) }]
+            const open = witan.range('namespaces'), hidden = new TextEncoder().encode('-releases').with(0, 0x88)
+            const attempts = [witan.range('releases'), { ...open, start: hidden, end: hidden.with(-1, 255) }, { ...open, end: Uint8Array.of(255) },
+                              witan.range('namespaces', [7]), witan.range('log', ['00'.repeat(32)], { index: 'digest' })]
             return Promise.all(attempts.map(range => client.read(range).then(found => found.rows.length, error => error.name)))"""),
-            ["Unproved", "Unanswered", "Unanswered"])
+            ["Unproved", "Unanswered", "Unanswered", "TypeError", "TypeError"])
         self.assertIn("claim", json.dumps(json.loads(post(f"{self.gateway}/schema", None)[1])))
         for path, body, status in [("/metrics", None, 404), ("/", b"", 404), ("/requests", b"junk", 400), ("/rows", b"junk", 400), ("/rows?since=x", b"", 400)]:
             self.assertEqual(post(self.gateway + path, body)[0], status, path)

@@ -228,7 +228,9 @@ public final class ApplicationClient<App: ReplicatedApplication>: Sendable {
     guard range.isPublic else {
       throw Diagnostic(
         "\(range.table.quoted) is private, and a proof would reveal adjacent rows",
-        remedy: "keep what must be proved in a public table")
+        remedy:
+          "keep a salted hash of each row in a public table, and prove that; making the table itself public would disclose all its rows"
+      )
     }
     guard !range.isEmpty else {
       throw Diagnostic("the range ends before it begins", remedy: "check its bounds and its cursor")

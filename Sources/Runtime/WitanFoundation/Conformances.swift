@@ -31,7 +31,8 @@ private func invalidKey(isLast: Bool) -> [UInt8] {
 
 // MARK: - Data
 
-extension Data: StoredAsScalar, OrderedKey {
+extension Data: StoredAsScalar, OrderedKey, BuiltInKey {
+  package static var keyForm: KeyForm { .named("bytes") }
   package var stored: [UInt8]? { Array(self) }
   package init(stored: [UInt8]) { self.init(stored) }
 
@@ -41,7 +42,8 @@ extension Data: StoredAsScalar, OrderedKey {
 
 // MARK: - UUID
 
-extension UUID: StoredAsScalar, OrderedKey {
+extension UUID: StoredAsScalar, OrderedKey, BuiltInKey {
+  package static var keyForm: KeyForm { .named("uuid") }
   package var stored: String? { uuidString.lowercased() }
 
   package init?(stored: String) {
@@ -59,7 +61,8 @@ extension UUID: StoredAsScalar, OrderedKey {
 // MARK: - Decimal
 
 /// Stored as its text, such as `-12.5`. A NaN can't be stored.
-extension Decimal: StoredAsScalar, OrderedKey {
+extension Decimal: StoredAsScalar, OrderedKey, BuiltInKey {
+  package static var keyForm: KeyForm { .named("decimal") }
   private enum Class: UInt8 { case negative = 1, zero, positive }
 
   package var stored: String? { isNaN ? nil : description }
@@ -92,8 +95,9 @@ extension Decimal: StoredAsScalar, OrderedKey {
     let magnitude = try Pair<Int16, String>(key: &rest)
     bytes = bytes.suffix(rest.count)
     let exponent = Int(magnitude.first) - magnitude.second.count
-    guard
-      let number = Decimal(stored: "\(kind == .negative ? "-" : "")\(magnitude.second)e\(exponent)")
+    // Foundation refuses an exponent above 127, although it can hold such a number with more digits.
+    let scale = exponent < 0 ? "e\(exponent)" : String(repeating: "0", count: exponent)
+    guard let number = Decimal(stored: "\(kind == .negative ? "-" : "")\(magnitude.second)\(scale)")
     else { throw Malformed.invalid("key") }
     self = number
   }
@@ -103,7 +107,8 @@ extension Decimal: StoredAsScalar, OrderedKey {
 
 /// Stored as in RFC 3339, such as `2030-01-31T12:00:00.250Z`, to the nanosecond and within the years 0
 /// to 9999. The calendar is computed here, because Foundation's differs between its versions.
-extension Date: StoredAsScalar, OrderedKey {
+extension Date: StoredAsScalar, OrderedKey, BuiltInKey {
+  package static var keyForm: KeyForm { .named("date") }
   private static let second: Int128 = 1_000_000_000
   /// The seconds from 1970 to Foundation's reference date.
   private static let reference: Int128 = 978_307_200
@@ -192,8 +197,12 @@ extension Date: StoredAsScalar, OrderedKey {
 }
 
 extension Timestamp {
-  /// The same time to the microsecond, or the nearest one from 1970 to `distantFuture`.
-  public init(_ date: Date) { self.init(rawValue: UInt64(clamping: date.nanoseconds / 1_000)) }
+  /// The date rounded up to a microsecond, so that an alarm never comes before it. A date before 1970
+  /// or after `distantFuture` gives the nearest time.
+  public init(_ date: Date) {
+    let earlier = Timestamp(rawValue: UInt64(clamping: date.nanoseconds / 1_000))
+    self = Date(earlier) < date ? earlier + .microseconds(1) : earlier
+  }
 }
 
 extension Int128 {

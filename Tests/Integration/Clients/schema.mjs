@@ -1,8 +1,7 @@
 // Derives commands from a gateway's schema, and encodes them with the JavaScript client.
 //
 // usage: node schema.mjs SCHEMA    prints each command in hexadecimal
-//        node schema.mjs           prints the start of a range for each type of key
-import { decimal, double, duration, encode, range, toHex, uuid } from '../../../Sources/Runtime/JavaScriptClient/witan.js'
+import { encode, toHex } from '../../../Sources/Runtime/JavaScriptClient/witan.js'
 
 const id = '123e4567-e89b-42d3-a456-426614174000', time = new Date('2030-01-31T12:00:00.123Z')
 
@@ -27,7 +26,5 @@ function examples(schema, root) {
   return Array.from({ length: count }, (_, index) => Object.fromEntries(fields.map(([name, values]) => [name, values[index % values.length]])))
 }
 
-const schema = process.argv[2] && JSON.parse(process.argv[2])
-const keys = [uuid(id), time, true, double(-1.5), double(2), duration(0.1), duration(-30), decimal('-0.050'), decimal('0'), decimal('1200')]
-const lines = schema ? examples(schema, schema).map(encode) : keys.map(key => range('t', [key]).start)
-console.log(lines.map(toHex).join('\n'))
+const schema = JSON.parse(process.argv[2])
+console.log(examples(schema, schema).map(encode).map(toHex).join('\n'))

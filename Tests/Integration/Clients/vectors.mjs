@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { webcrypto } from 'node:crypto'
 import { readFileSync } from 'node:fs'
-import { decode, double, encode, fromHex, Key, Network, range, signed, signRequest, toHex, Unproved, unsigned } from '../../../Sources/Runtime/JavaScriptClient/witan.js'
+import { decode, encode, fromHex, Key, Network, range, signRequest, toHex, Unproved } from '../../../Sources/Runtime/JavaScriptClient/witan.js'
 
 globalThis.crypto ??= webcrypto
 const found = readFileSync(process.argv[2], 'utf8').matchAll(/^(\w+):\n((?:  [0-9a-f]+\n)+)/gm)
@@ -17,10 +17,10 @@ assert.deepEqual(await signRequest(await open(), await Key.fromSeed(vectors.seed
 const call = await (await open()).verifyReceipt(vectors.receipt)
 assert.deepEqual([call.commands, call.replies, call.block], [[swap], [null], 1n])
 
-const colour = range('v', ['colour'])
+const colour = range('v', [Buffer.from('colour')])
 const proved = await (await open()).verifyRows(vectors.proof, colour)
 assert.deepEqual([proved.rows.map(row => Buffer.from(row.value).toString()), proved.epoch, proved.signers[0].power], [['blue'], 1n, 2n])
-assert.deepEqual((await (await open()).verifyRows(vectors.proof, range('v', ['shape']))).rows, [])
+assert.deepEqual((await (await open()).verifyRows(vectors.proof, range('v', [Buffer.from('shape')]))).rows, [])
 
 // A reader walks its own range, so the question in a proof doesn't matter.
 const questionEnd = 13 + vectors.proof[9]
@@ -38,9 +38,7 @@ for (const [bytes, first, check] of checks) {
 await Network.open(vectors.genesis, vectors.change)
 await assert.rejects(Network.open(vectors.genesis, vectors.change.map((byte, index) => byte ^ index == vectors.change.length - 40)), Unproved)
 
-// What doesn't fit into a key would name another row.
-for (const make of [() => range('v'.repeat(257)), () => unsigned(256, 8), () => unsigned(-1), () => signed(128, 8)]) assert.throws(make, RangeError)
-for (const make of [() => double('15'), ...[new Map(), new Set(), new ArrayBuffer(1), () => {}].map(value => () => encode(value))]) assert.throws(make, TypeError)
+for (const value of [new Map(), new Set(), new ArrayBuffer(1), () => {}]) assert.throws(() => encode(value), TypeError)
 
 // From RFC 8949, appendix A.
 const values = [[1000000, '1a000f4240'], [-100, '3863'], [2n ** 64n - 1n, '1bffffffffffffffff'], [1.1, 'fb3ff199999999999a'],

@@ -14,7 +14,8 @@ async function accept({ receipt, proof, question }) {
   const network = await Network.open(fromHex(genesis))
   if (receipt) return (await network.verifyReceipt(fromHex(receipt), fromHex(request)))?.replies
   const { range, limit } = decode(fromHex(question)).rows
-  return (await network.verifyRows(fromHex(proof), { ...range, limit }, 200n)).rows.map(row => row.value)
+  const table = Buffer.from(range.start.subarray(1, 1 + range.start[0])).toString()
+  return (await network.verifyRows(fromHex(proof), { table, parts: [], ...range, limit }, 200n)).rows.map(row => row.value)
 }
 
 // This client makes no reads without a proof.

@@ -54,17 +54,4 @@ struct SchemaTests {
     }
     #expect(isBytes == [true, false])
   }
-
-  @Test func `both clients write the same keys`() throws {
-    func row<Key: OrderedKey & Sendable>(_ key: Key?) -> [UInt8]? {
-      key.map { Witan.Table<Key, Done>("t", .public)[$0].key }
-    }
-    let expected = [
-      row(UUID(uuidString: "123e4567-e89b-42d3-a456-426614174000")),
-      row(Date(Timestamp(1_896_091_200_123_000))), row(true), row(-1.5), row(2.0),
-      row(Duration.milliseconds(100)), row(Duration.seconds(-30)), row(Decimal(string: "-0.05")),
-      row(Decimal(0)), row(Decimal(1_200)),
-    ]
-    #expect(try lines() == expected)
-  }
 }

@@ -1,10 +1,26 @@
 /// The list of an application's public tables, which is stored in the state. A misspelt, renamed or
 /// private table has no public rows, so without the list, a client that asks for one would get a
-/// valid proof that it is empty.
+/// valid proof that it is empty. The list also has the form of each table's keys.
 extension StateMap {
+  private struct ListedTable: Codable {
+    struct Index: Codable {
+      let name: String
+      let key: KeyForm
+    }
+
+    let name: String
+    let key: KeyForm
+    let indexes: [Index]
+  }
+
   mutating func list(_ tables: [TableLayout]) throws {
-    let names = tables.filter { $0.access == .public }.map(\.name).sorted()
-    put(ReservedKey.marker, tables.isEmpty ? [] : try CBOR.encode(names))
+    let listed = tables.filter { $0.access == .public }.sorted { $0.name < $1.name }.map { table in
+      let indexes = table.indexes.sorted { $0.name < $1.name }
+      return ListedTable(
+        name: table.name, key: KeyForm(of: table.keyType),
+        indexes: indexes.map { .init(name: $0.name, key: KeyForm(of: $0.fieldType)) })
+    }
+    put(ReservedKey.marker, tables.isEmpty ? [] : try CBOR.encode(listed))
   }
 
   /// Throws if `tables` isn't empty, and some table that isn't among them has rows. The application
@@ -34,6 +50,8 @@ extension StateMap {
     var cursor = entries(from: ReservedKey.marker, below: ReservedKey.marker + [0])
     guard let list = try cursor.next()?.value, !list.isEmpty else { return nil }
     let name = range.tablePrefix.dropFirst()
-    return try CBOR.decode([String].self, from: list).contains { $0.utf8.elementsEqual(name) }
+    return try CBOR.decode([ListedTable].self, from: list).contains {
+      $0.name.utf8.elementsEqual(name)
+    }
   }
 }

@@ -62,6 +62,10 @@ extension OrderedKey where Self: FixedWidthInteger {
   }
 
   public init(key bytes: inout ArraySlice<UInt8>) throws {
+    guard !bytes.isEmpty else {
+      throw EmptyKeyError(
+        type: Self.self, form: .named("\(Self.isSigned ? "i" : "u")\(Self.bitWidth)"))
+    }
     let raw = try bytes.take(Self.bitWidth / 8).withUnsafeBytes { $0.loadUnaligned(as: Self.self) }
     self = Self(bigEndian: raw) ^ .min
   }
@@ -71,6 +75,9 @@ extension OrderedKey where Self: RawRepresentable, RawValue: OrderedKey {
   public func append(toKey bytes: inout [UInt8]) { rawValue.append(toKey: &bytes) }
 
   public init(key bytes: inout ArraySlice<UInt8>) throws {
+    guard !bytes.isEmpty else {
+      throw EmptyKeyError(type: Self.self, form: KeyForm(of: RawValue.self))
+    }
     guard let key = try Self(rawValue: RawValue(key: &bytes)) else {
       throw Malformed.invalid("key")
     }
@@ -82,6 +89,9 @@ extension OrderedKey where Self: FixedBytes & Canonical {
   public func append(toKey bytes: inout [UInt8]) { withBytes { bytes.append(contentsOf: $0) } }
 
   public init(key bytes: inout ArraySlice<UInt8>) throws {
+    guard !bytes.isEmpty else {
+      throw EmptyKeyError(type: Self.self, form: .named("bytes\(Self.byteCount)"))
+    }
     try self.init(decoding: bytes.take(Self.byteCount))
   }
 }

@@ -136,6 +136,14 @@ struct EverydayTypeTests {
     }
   }
 
+  @Test func `an alarm at a date comes less than a microsecond after it`() {
+    property(cases: 300) { draw in
+      let date = Date(timeIntervalSince1970: Double(draw.next() >> 12) / 1.3e6 + 1)
+      #expect(Date(Timestamp(date)) >= date)
+      #expect(Date(Timestamp(date) - .microseconds(1)) < date)
+    }
+  }
+
   @Test func `no count of days traps`() {
     #expect(
       Timestamp(5) + .days(UInt128.max) == .distantFuture && Timestamp(5) + .hours(Int.min) == 0)
@@ -162,7 +170,7 @@ extension Draw {
   }
 
   fileprivate mutating func decimal() -> Decimal {
-    let exponent = chance(0.8) ? integer(in: -3...3) : integer(in: -128...100)
+    let exponent = chance(0.8) ? integer(in: -3...3) : integer(in: -128...127)
     let number: Int = anyInteger()
     return Decimal(
       sign: number < 0 ? .minus : .plus, exponent: exponent, significand: Decimal(number.magnitude))
