@@ -43,6 +43,6 @@ struct ProtocolProofTests {
     }
     let most = Quorum(total: VotingPower.totalLimit)
     let wide = VotingPower.totalLimit.rawValue
-    #expect(most.threshold.rawValue == (wide + (wide - 1) / 3) / 2 + 1)
+    #expect(most.threshold.rawValue == 2 * wide / 3 + 1)
   }
 }
