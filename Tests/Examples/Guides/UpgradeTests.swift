@@ -95,6 +95,41 @@ private struct CarelessShop: ReplicatedApplication {
   func mayRead(_ rows: RowRange, by reader: PublicKey, in state: Snapshot) -> Bool { false }
 }
 
+/// Drops the row `open`, but still passes its command on.
+private struct AlwaysOpenShop: ReplicatedApplication {
+  static let settings = Settings(name: "shop", revision: 3, tables: [Shop.items], dropped: ["open"])
+  let former = Shop()
+
+  func migrate(in tx: inout Transaction) throws { try tx.delete(FirstShop.isOpen) }
+
+  func apply(_ isOpen: Bool?, in tx: inout Transaction) throws -> Done {
+    guard let isOpen else { return try tx[FirstShop.isOpen].map { _ in Done() } ?? Done() }
+    return try former.apply(.open(isOpen), in: &tx[as: Shop.self])
+  }
+
+  func mayRead(_ rows: RowRange, by reader: PublicKey, in state: Snapshot) -> Bool { false }
+}
+
+/// Its rows have a derived field for other clients, which it writes, but never reads.
+private struct Squares: ReplicatedApplication {
+  struct Square: Codable {
+    var side = 0
+
+    func encode(to encoder: any Encoder) throws {
+      var container = encoder.singleValueContainer()
+      try container.encode(["side": side, "area": side * side])
+    }
+  }
+
+  static let square = Row<Square>("square")
+  static let settings = Settings(name: "squares", tables: [square])
+
+  func apply(_ command: Done, in tx: inout Transaction) throws -> Done {
+    try tx.update(Self.square, default: Square()) { $0.side += 1 }
+    return Done()
+  }
+}
+
 /// A revision that differs from its former only in its settings.
 private struct Reconfigured<Former: ReplicatedApplication>: ReplicatedApplication {
   static var settings: Settings { settingsOfRevision }
@@ -171,6 +206,19 @@ private struct UpgradeTests {
     #expect(throws: Aborted.unknownField(table: "items", name: "recalled")) {
       try shop.submit(reads ? .discount(item: 1) : .price(item: 1, euros: 3), by: "ada")
     }
+  }
+
+  @Test func `a type may write a field that it doesn't read`() throws {
+    var squares = try Sandbox(Squares())
+    for _ in 1...2 { try squares.submit(Done(), by: "ada") }
+    #expect(squares[Squares.square]?.side == 2)
+  }
+
+  @Test(arguments: [true, nil])
+  func `a dropped table can be neither read nor written`(isOpen: Bool?) throws {
+    var shop = try Sandbox(AlwaysOpenShop(), continuing: Sandbox(Shop()))
+    try shop.upgrade()
+    #expect(throws: Aborted.noTable(name: "open")) { try shop.submit(isOpen, by: "ada") }
   }
 
   @Test func `an attack finds such a command without any promise`() async throws {

@@ -113,6 +113,7 @@ public struct ApplicationTransaction<App: ReplicatedApplication> {
   }
 
   private mutating func change(_ key: [UInt8], to bytes: [UInt8]?) throws {
+    try state.requireTable(of: key)
     if key[0] >= Access.private.rawValue { hasPrivateChanges = true }
     if !indexedTables.isEmpty { try updateIndexes(ofRow: key, to: bytes) }
     try put(key, bytes)

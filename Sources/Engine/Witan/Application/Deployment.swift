@@ -9,6 +9,7 @@ public struct Deployment: Sendable {
     let settings: ApplicationSettings
     /// The type of its claims, if it has any.
     let obligation: (any Provable.Type)?
+    private let droppedTables: [[UInt8]]
 
     static let missing = Revision(NoApplication())
 
@@ -16,6 +17,14 @@ public struct Deployment: Sendable {
       rules = application
       settings = App.settings
       obligation = App.hasClaims ? App.Obligation.self : nil
+      droppedTables = App.droppedTables
+    }
+
+    /// A snapshot as this revision's functions get it.
+    func view(of state: Snapshot) -> Snapshot {
+      var state = state
+      state.droppedTables = droppedTables
+      return state
     }
   }
 
@@ -120,7 +129,7 @@ public struct Deployment: Sendable {
   /// Calls one of the application's functions with a snapshot of the present state. Returns nil if
   /// the function throws.
   private func ask<Value>(_ body: (Snapshot) throws -> Value?) -> Value? {
-    let state = snapshot
+    let state = current.view(of: snapshot)
     return try? state.meter.call { try body(state) }
   }
 
@@ -302,13 +311,14 @@ public struct Deployment: Sendable {
   }
 
   func latestAnswer(to query: [UInt8], for reader: PublicKey, in state: Snapshot) -> [UInt8]? {
-    current.rules.latestAnswer(to: query, for: reader, in: state)
+    current.rules.latestAnswer(to: query, for: reader, in: current.view(of: state))
   }
 
   /// Answers a question from the state of a checkpoint. That state may be older than the last
   /// migration, so this uses the revision that was in effect in it.
   func attestedAnswer(to query: [UInt8], for reader: PublicKey, in state: Snapshot) -> [UInt8]? {
-    find(state.map.revision)?.rules.attestedAnswer(to: query, for: reader, in: state)
+    guard let revision = find(state.map.revision) else { return nil }
+    return revision.rules.attestedAnswer(to: query, for: reader, in: revision.view(of: state))
   }
 
   /// Answers a certified read. The pages that it reads are the proof: a client runs this function

@@ -11,6 +11,10 @@ public struct Snapshot {
   /// events are written to the state only when the request ends.
   var unstoredEvents: (count: Int, block: SequenceNumber) = (0, 0)
 
+  /// The key prefixes of the tables that only former revisions have. Their code would find these
+  /// tables empty, and write rows that nothing reads.
+  var droppedTables: [[UInt8]] = []
+
   public init(_ map: StateMap) { self.init(map, budget: .max) }
 
   init(_ map: StateMap, budget: Int) {
@@ -40,6 +44,7 @@ public struct Snapshot {
   ) -> [(key: Key, value: Value)] {
     get throws {
       try meter.charge(bytes: rows.range.start.count + rows.range.end.count)
+      try requireTable(of: rows.range.tablePrefix)
       var reader = RowReader(rows.range, in: map)
       var found: [(key: Key, value: Value)] = []
       do {
@@ -71,17 +76,28 @@ public struct Snapshot {
   @usableFromInline
   func read(_ key: [UInt8]) throws -> [UInt8]? {
     try meter.charge()
+    try requireTable(of: key)
     return try bytes(of: key)
+  }
+
+  func requireTable(of key: @autoclosure () -> [UInt8]) throws(Aborted) {
+    guard let prefix = droppedTables.first(where: { key().starts(with: $0) }) else { return }
+    throw meter.abort(.noTable(name: RowRange(prefix: prefix).table))
   }
 
   /// Refuses a row with a field that the type doesn't read. Otherwise the code of a former revision
   /// would overlook a new field, and delete it when it writes the row back.
   @usableFromInline
-  func decode<Value: Decodable>(_ bytes: [UInt8], of key: [UInt8]) throws -> Value {
+  func decode<Value: Codable>(_ bytes: [UInt8], of key: [UInt8]) throws -> Value {
     try meter.charge(itemsOf: bytes)
     do { return try CBOR.decodeStrictly(Value.self, from: bytes) } catch Aborted.unexpected(
       let name)
     {
+      // A type may write a field that it doesn't read, such as a constant. Nothing is lost then.
+      try meter.charge(itemsOf: bytes)
+      if let value = try? CBOR.decode(Value.self, from: bytes), (try? CBOR.encode(value)) == bytes {
+        return value
+      }
       throw meter.abort(.unknownField(table: RowRange(prefix: key).table, name: name))
     } catch {
       throw meter.abort(.unreadable(table: RowRange(prefix: key).table))

@@ -1,4 +1,5 @@
 import CWitanSystem
+import Witan
 import WitanSystem
 import WitanText
 
@@ -68,6 +69,9 @@ package struct Program: Sendable {
       return try call.body(Output(of: path.joined(separator: " "), call.shared, in: environment))
     } catch let error as Diagnostic {
       return report(error, by: path, in: environment)
+    } catch let error as Deployment.InvalidRevision {
+      let invalid = Diagnostic("\(error)", remedy: "see Documentation/Build/Upgrades.md")
+      return report(invalid, by: path, in: environment)
     } catch {
       let unexpected = Diagnostic.environment(
         "unexpected error: \(error)", remedy: "please report this bug")

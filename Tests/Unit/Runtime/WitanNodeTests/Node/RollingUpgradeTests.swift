@@ -177,6 +177,11 @@ private struct Closing<Former: ReplicatedApplication>: ReplicatedApplication {
     isHeld.enter { $0 = false }
     try await new.submit(.discount(item: 1))
     #expect(try await old.read(prices[1]) == 300)
+    while await new.statuses(within: .seconds(2)).values.contains(where: {
+      $0["migration"] != .null
+    }) {
+      try await Task.sleep(for: .milliseconds(50))
+    }
     #expect(try await old.submit(.price(item: 3, euros: 1)).reply == .done)
 
     let replaced = await #expect(throws: ClientFailure.self) {
