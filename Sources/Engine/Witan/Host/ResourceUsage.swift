@@ -86,7 +86,7 @@ extension Engine {
       .init("early messages", early.count, atMost: peers * 3 * parameters.window),
       .init("bytes of one peer's early messages", early.byteCount, atMost: UInt64(early.byteBound)),
       .init("sessions", Int(clamping: sessions.count), atMost: sessionBound),
-      .init("unsaved checkpoints", stateJobs.unsaved.count, atMost: 2 * checkpoints),
+      .init("unsaved checkpoints", stateJobs.unsaved.count, atMost: UInt64(Replica.unsavedLimit)),
       .init(
         "unsaved bytes", replica.execution.unsaved.dropLast().reduce(0, +),
         atMost: UInt64(parameters.largestCheckpointBytes)),

@@ -18,9 +18,16 @@ extension Replica {
     effects.append(.execute(block))
   }
 
-  /// Whether the unsaved checkpoints take so much memory that execution must wait. Their bytes count
-  /// rather than their number, so that one slow save doesn't stop a node with small checkpoints.
-  var awaitsSaves: Bool { execution.unsaved.reduce(0, +) > parameters.largestCheckpointBytes }
+  /// The maximum number of checkpoints that wait to be saved. Each takes some memory even if its
+  /// blocks have changed nothing, and the others' votes move the window however slow this disk is.
+  static let unsavedLimit = 256
+
+  /// Whether the unsaved checkpoints take so much memory that execution must wait. Usually their
+  /// bytes decide that, so that one slow save doesn't stop a node with small checkpoints.
+  var awaitsSaves: Bool {
+    execution.unsaved.count >= Self.unsavedLimit
+      || execution.unsaved.reduce(0, +) > parameters.largestCheckpointBytes
+  }
 
   /// Records that the application has executed a block. If a checkpoint follows the block,
   /// `checkpointBytes` is the size of the changes that have to be saved for it.

@@ -31,6 +31,19 @@ struct SlowDiskTests {
     #expect(cluster.nodes[3].host.application.root == cluster.nodes[0].host.application.root)
   }
 
+  @Test("Tiny checkpoints can't pile up without end while a save hangs")
+  func manyTinyCheckpoints() throws {
+    var cluster = try ManualCluster { $0.checkpointInterval = 1 }
+    cluster.nodes[3].worksSlowly = true
+    // The others' certificates reach it with their statuses.
+    for number in UInt64(1)...270 {
+      try cluster.execute(number, at: [0])
+      if number.isMultiple(of: 8) { cluster.elapse(.milliseconds(200)) }
+    }
+    #expect(cluster[0].executed == 270)
+    #expect(cluster[3].executed == 256)
+  }
+
   // Red if a checkpoint that was saved late has no record.
   @Test("A replica restarts after a save that outlasted its leader's turn")
   func lateSave() throws {
