@@ -32,6 +32,82 @@ struct LieTests {
     }
   }
 
+  /// Messages from later views and epochs leave room for other plausible values in each field. The
+  /// receiver's caches, of signatures and of votes, have seen the true message and those before it.
+  @Test func `nor one that resembles a message of a real run`() throws {
+    let (run, deliveries) = try Self.eventfulRun()
+    let kinds = Set(deliveries.map(\.message.kind))
+    #expect(
+      kinds.isSuperset(of: [.newView, .viewChange, .manifest, .chunk, .feed, .decision]))
+    property(cases: 2) { draw in
+      for kind in kinds.sorted(by: { "\($0 as Any)" < "\($1 as Any)" }) {
+        // The longest messages have the most parts, such as locks and changes of members.
+        let candidates = deliveries.filter { $0.message.kind == kind }
+        let drawn = (0..<8).compactMap { _ in draw.pick(candidates) }
+        guard let truth = drawn.max(by: { $0.message.encoded.count < $1.message.encoded.count })
+        else { continue }
+        let liar = draw.chance(0.7) ? truth.sender : draw.integer(in: 0...3)
+        let machine = run.cluster.machines[liar]
+        let lies = Lies(
+          by: machine.host.replica, with: machine.signers, hearing: drawn.map(\.message))
+        let hosts = [
+          truth.receiver, run.cluster.machines[Int(truth.receiver.replica.id.rawValue)].host,
+        ]
+        let host = hosts[draw.integer(in: 0...1)]
+        for lie in lies.about(truth.message, seed: draw.next())
+          + lies.neighbours(of: truth.message, seed: draw.next())
+        where (try? host.verifier.verify(lie, from: machine.id)) != nil {
+          let rules = MessageRules(
+            lie, from: machine.id, to: host, in: run.cluster.genesis, scheme: .ed25519)
+          #expect(rules.broken == nil, "\(lie)")
+        }
+      }
+    }
+  }
+
+  private struct Delivery {
+    let message: Message
+    let sender: Int
+    /// The host just after the message has arrived.
+    let receiver: Host
+  }
+
+  /// A run with several views in each of several epochs, new keys, a transfer and a follower.
+  /// Returns the messages after its first epoch.
+  private static func eventfulRun() throws -> (Run, [Delivery]) {
+    let scenario = try Scenario(
+      parsing: """
+        signatures real
+        followers 1
+        checkpoint 2
+        window 4
+        operations 1
+        blocks 1000
+        view-timeout 200ms
+        5s..5100ms lose commit at 3
+        0s reconfigure 0 1* 2 3
+        1s..1500ms lose commit at 0-3
+        1500ms..3s crash 2
+        2s reconfigure 0* 1 2 3
+        3500ms..4500ms lose commit at 0-3
+        """, in: Catalogue())
+    var run = try Run(scenario, keepsLog: false)
+    run.cluster.watch.insert(.deliveries)
+    var deliveries: [Delivery] = []
+    while run.cluster.now < .seconds(6) {
+      var observed: [Observation] = []
+      run.pass(until: run.cluster.now + .milliseconds(20), onObservations: { observed += $0 })
+      for observation in observed {
+        guard case .delivered(let message, let sender) = observation.event, sender < 5,
+          message.signed?.statement.epoch ?? 1 > 0 || message.kind == .feed
+        else { continue }
+        let receiver = run.cluster.machines[observation.node].host
+        deliveries.append(Delivery(message: message, sender: sender, receiver: receiver))
+      }
+    }
+    return (run, deliveries)
+  }
+
   @Test
   func
     `a message counts only with its signer's key of its epoch, on a connection that may carry it`()
