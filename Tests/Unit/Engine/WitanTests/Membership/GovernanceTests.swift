@@ -29,6 +29,21 @@ private struct GovernanceTests {
     keys.map { governance.approve(change, by: Self.key($0), at: 0) }.last
   }
 
+  @Test mutating func `a replacement keeps the other members, and takes no follower's place`() {
+    let replacement = Member(id: 1, key: Self.key(30), power: 2)
+    #expect(approve(.replace(replacement)) == .adopted)
+    #expect(
+      governance.nextMembers == [Self.member(0), replacement, Self.member(2), Self.member(3)])
+    #expect(approve(.addFollower(7, key: Self.key(7))) == .adopted)
+    let refused: [NetworkChange] = [
+      .replace(Self.member(9)), .add(Member(id: 7, key: Self.key(8))),
+      .add(Member(id: 8, key: Self.key(7))),
+      .administrators([Self.key(10), Self.key(10)]),
+    ]
+    for change in refused { #expect(governance.objection(to: change) != nil, "\(change)") }
+    #expect(governance.objection(to: .add(Self.member(7))) == nil)
+  }
+
   /// The voting powers after an epoch in which these members were ready.
   private mutating func powers(afterReady keys: UInt64...) throws -> [VotingPower] {
     for key in keys {
