@@ -19,7 +19,15 @@ struct ExperimentTables {
   }
 
   private var columns: [String] {
-    ["point", "trial", "variant", "seed"] + settings + summary.results.figures.map(\.key)
+    Self.columns(settings: settings, figures: summary.results.figures.map(\.key))
+  }
+
+  /// A setting whose name is also that of a figure is written like its option: `--uncles`.
+  static func columns(settings: [String], figures: [String]) -> [String] {
+    let first = ["point", "trial", "variant", "seed"]
+    // SQLite ignores the case of names.
+    let taken = Set((first + figures).map { $0.lowercased() })
+    return first + settings.map { taken.contains($0.lowercased()) ? "--\($0)" : $0 } + figures
   }
 
   private func row(_ run: Experiment.Run) -> [SQLite.Value] {

@@ -7,6 +7,7 @@ import WitanTestSupport
 
 @testable import Witan
 @testable import WitanCommand
+@testable import WitanLaboratory
 @testable import WitanProgram
 @testable import WitanText
 
@@ -302,10 +303,26 @@ struct ExperimentTests {
     #expect(try mean("failedBlocks", economy) == 1)
   }
 
+  @Test(arguments: [
+    ("rollup fernet", #""subject": "fernet", "fixed": {"timesteps": 9, "uncles": 1}"#),
+    ("rollup", small), ("simulate", #""subject": "simulate", "fixed": {"blocks": 2}"#),
+  ])
+  func `each setting can have a column`(command: String, description: String) throws {
+    let file = try write(#"{\#(description), "seeds": 1}"#)
+    let session = Session("experiment", file, "--out", path("out"), "--json")
+    #expect(session.code == .success, "\(session.errors)")
+    let point = try JSON(parsing: session.output)["points"]?.array?.first
+    guard case .object(let figures)? = point?["figures"] else { throw Malformed.invalid("figures") }
+    let help = Session(line: "\(command) --help").output
+    let settings = Set(help.matches(of: /\n  --([a-z0-9-]+)/).map { String($0.1) }).sorted()
+    let columns = ExperimentTables.columns(settings: settings, figures: figures.map(\.key))
+    #expect(settings.count > 20 && Set(columns.map { $0.lowercased() }).count == columns.count)
+  }
+
   private static let examples = URL(inRepository: "Tests/Examples/Experiments")
 
   /// The examples of the documentation, shortened.
-  @Test(arguments: ["absence", "committees", "sensitivity", "replicas"])
+  @Test(arguments: ["absence", "committees", "sensitivity", "replicas", "standard-run"])
   func `an example runs`(_ name: String) throws {
     let url = Self.examples.appending(path: "\(name).json")
     let example = try JSON(parsing: String(contentsOf: url, encoding: .utf8))
