@@ -45,12 +45,16 @@ package struct Histogram: Chart {
     init(_ values: [Double]) {
       let (low, high) = (values.min() ?? 0, values.max() ?? 0)
       let isWhole = values.allSatisfy { $0 == $0.rounded() }
-      var step = Step(atLeast: max((high - low) / Double(Histogram.mostBars), 1e-9))
+      // A single value gets empty bins on both sides, or its bar would fill the chart.
+      let margin: Double = low == high ? 4 : 0
+      let span = low == high && !isWhole ? low.magnitude : high - low
+      var step = Step(atLeast: max(span / Double(Histogram.mostBars), 1e-9))
       if isWhole, step.size < 1 { step = Step(1, 0) }
       self.step = step
       isExact = isWhole && step.size == 1
-      first = (low / step.size + 1e-9).rounded(.down)
-      count = Int(min((high / step.size + 1e-9).rounded(.down) - first, 1_000)) + 1
+      let lowest = (low / step.size + 1e-9).rounded(.down)
+      first = low < 0 ? lowest - margin : max(0, lowest - margin)
+      count = Int(min((high / step.size + 1e-9).rounded(.down) + margin - first, 1_000)) + 1
     }
 
     func position(of value: Double) -> Int {
