@@ -30,13 +30,12 @@ latency uniform:10ms..50ms
 4s..6s partition 0,1 | 2,3
 `,
   'Byzantine leader': `# The first leader signs two blocks for one sequence number.
-replicas 7
+replicas 4
 blocks 30
 application ledger
 judge real
 
 adversary equivocating-leader on 0
-1s..2s crash 5
 `,
   'Fork to shrink': `# Two of four replicas are Byzantine: one more than is tolerated.
 replicas 4
