@@ -3,8 +3,8 @@
 
 usage: claims.py WITAN LIBRARY,LIBRARY [PART…]
 
-Each LIBRARY is the libz3.so of a version other than the installed one. The parts are stall, rate, mixed and registry;
-each has a new network. SCALE=0.1 shrinks the sizes, and PORT is the first of eight ports. Needs libsodium.
+Each LIBRARY is the libz3.so of a version other than the installed one. The parts are stall, strangers, rate, mixed and
+registry; each has a new network. SCALE=0.1 shrinks the sizes, and PORT is the first of eight ports. Needs libsodium.
 """
 import contextlib, ctypes, ctypes.util, itertools, json, os, re, select, socket, ssl, statistics, struct, subprocess
 import sys, tempfile, threading, time, urllib.request
@@ -104,8 +104,9 @@ def suspicions():
 class User(client.Client):
     """Keeps its connections and trusts the replies, to leave the processors to the nodes."""
 
-    def __init__(self, seed):
+    def __init__(self, seed, address="127.0.0.1"):
         super().__init__(Path("genesis").read_bytes(), seed, [], "ledger")
+        self.address = address
         self.links, self.nonces, self.tls = {}, itertools.count(), ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         self.tls.check_hostname, self.tls.verify_mode = False, ssl.CERT_NONE
         self.tls.set_alpn_protocols(["witan/1 client " + self.network.hex()])
@@ -114,7 +115,7 @@ class User(client.Client):
         """Sends a frame, and yields the frames that arrive until the nodes are silent for two seconds."""
         for node in nodes:
             with contextlib.suppress(OSError):
-                link = self.links.pop(node, None) or self.tls.wrap_socket(socket.create_connection(("127.0.0.1", PORT + node), 5))
+                link = self.links.pop(node, None) or self.tls.wrap_socket(socket.create_connection(("127.0.0.1", PORT + node), 5, (self.address, 0)))
                 link.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
                 link.sendall(text(frame))
                 self.links[node] = link
@@ -193,8 +194,8 @@ class Network:
         self.cleanup.callback(self.nodes[node].kill)
         wait_for(f"node {node}", lambda: rpc(node, "ledger_getRewards"))
 
-    def user(self):
-        user = User(os.urandom(32))
+    def user(self, address="127.0.0.1"):
+        user = User(os.urandom(32), address)
         self.owner.transfer(user.key, 2_000 * TOKEN)
         return user
 
@@ -212,6 +213,35 @@ def stall(network):
     # Any busy processes cause short delays. A transfer that waited for a solver would take longer.
     goal(max(waits) <= solving / 3, f"the longest wait is {max(waits):.3f} s, and one slow claim takes {solving:.3f} s")
     goal(suspicions() == suspected, "no leader is suspected")
+
+def strangers(network):
+    """Beside eight addresses that keep sending endless claims, light claims end soon, and a slow one ends too."""
+    def attack(user, requests):
+        for request in requests:
+            if is_over.wait(4):
+                return
+            list(user.exchange(request, NODES))
+    light, patient, is_over = network.user(), network.user("127.0.0.2"), threading.Event()
+    attackers = [network.user(f"127.0.1.{number + 1}") for number in range(8)]
+    endless = [user.prepare([slow(40) for _ in range(30)], 1, 1_000) for user in attackers]
+    requests = iter(light.prepare([typical(4) for _ in range(400)], 1, 10_000))
+    steps = json.loads(witan("judge", "--json", saved(script := typical(512)), "--budget", "10000000").stdout)["resources"]
+    [demanding] = patient.prepare([script], 1, steps * 21 // 20)
+    light.send(next(requests))
+    with ThreadPoolExecutor(len(attackers)) as pool:
+        pool.map(attack, attackers, endless)
+        try:
+            time.sleep(4)
+            with repeating(lambda: light.send(next(requests))) as waits:
+                time.sleep(16)
+                start = time.monotonic()
+                goal(not patient.send(demanding), f"a claim that needs 95% of its budget is proved after {time.monotonic() - start:.1f} s")
+        finally:
+            is_over.set()
+    # The promise is for a node with two processors of its own.
+    limit = 2 * max(1, 2 * len(NODES) / os.cpu_count())
+    print(f"  {len(waits)} light claims, with a median wait of {statistics.median(waits):.3f} s")
+    goal(max(waits) <= limit, f"the longest wait is {max(waits):.3f} s, of {limit:.0f} s that this machine's {os.cpu_count()} processors allow")
 
 def rate(network):
     """The nodes keep their solvers busy. Small claims are only measured, because a node's other work for a claim weighs more there."""
@@ -278,7 +308,8 @@ def registry(network):
     def prove(file):
         before, result = balance(), witan("ledger", "prove", file, *AS_OWNER, check=False)
         return result, before - balance()
-    file = saved(script := typical())
+    # A proof needs all of this claim, so it is sent whole, and its receipt doesn't depend on its names.
+    file = saved(script := f"(declare-const left Int) (assert (< left {next(salts)} left))")
     (first, cost), (second, again) = prove(file), prove(file)
     goal(first.returncode == second.returncode == again == 0 < cost, f"a claim costs {cost:.3f} tokens, and {again:.3f} if repeated")
     budget = "(set-info :witan-budget {})".format
@@ -294,7 +325,7 @@ def registry(network):
 
 
 if __name__ == "__main__":
-    parts = {part.__name__: part for part in (stall, rate, mixed, registry)}
+    parts = {part.__name__: part for part in (stall, strangers, rate, mixed, registry)}
     if len(sys.argv) < 3 or sys.argv[2].count(",") != 1 or not set(sys.argv[3:]) <= set(parts) or sodium.sodium_init() < 0:
         sys.exit(__doc__)
     WITAN, SOLVERS, client.sign = os.path.abspath(sys.argv[1]), list(map(os.path.abspath, sys.argv[2].split(","))), sign

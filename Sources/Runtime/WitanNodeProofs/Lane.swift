@@ -16,7 +16,7 @@ final class Lane: Sendable {
   private let isolation: ProofPool.Isolation
   private let state = Mutex(State())
 
-  /// The number of attempts for a claim whose worker crashes.
+  /// The number of attempts for a claim whose worker crashes or stalls.
   private static let attempts = 2
   /// The number of attempts for a claim whose worker is killed. A claim can't cause that, except
   /// when the machine runs out of memory.
@@ -94,8 +94,12 @@ final class Lane: Sendable {
       case .lost(let reason)?:
         dismiss(&worker)
         last = reason
-        // Another attempt would take as much time again.
-        if reason == .timedOut { return MeasuredRuling(Ruling(.rejected(reason))) }
+        guard reason != .timedOut else {
+          // Another attempt would take as much time again. Start the next worker now, so that the
+          // next claim needn't wait for it.
+          _ = employ(&worker, launch)
+          return MeasuredRuling(Ruling(.rejected(reason)))
+        }
         if reason == .crashed(signal: WITAN_SIGKILL) { foreign += 1 } else { own += 1 }
       case nil: own += 1
       }
@@ -103,7 +107,7 @@ final class Lane: Sendable {
     // The claim isn't to blame if workers die on any other, too.
     if case .crashed = last, own == Self.attempts, let claim = ProofWorker.trial,
       employ(&worker, launch),
-      case .lost? = worker?.ask(.init(claim: claim, isOffer: true))
+      case .lost? = worker?.ask(.init(claim: claim))
     {
       dismiss(&worker)
       last = .unavailable("workers crash at once; Z3's library may be damaged")

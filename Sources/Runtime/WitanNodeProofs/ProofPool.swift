@@ -11,8 +11,7 @@ import WitanProofs
 /// claim is rejected with that reason, and the worker is replaced. Since a process can be killed
 /// for other reasons, the claim is first tried again on a new worker.
 ///
-/// Use ``rulings(on:)`` where blocking is acceptable, and ``judge(_:isOffer:then:)``
-/// otherwise.
+/// Use ``rulings(on:)`` where blocking is acceptable, and ``judge(_:then:)`` otherwise.
 public final class ProofPool: Adjudicator {
   /// The place where claims are judged.
   public enum Isolation: Sendable {
@@ -85,10 +84,25 @@ public final class ProofPool: Adjudicator {
   /// The current worker processes.
   var workers: [Int32] { lanes.compactMap(\.worker) }
 
-  /// Judges claims in the background, and calls `completion` on a thread of the pool. Offers have a
-  /// quarter of the time limit. When the pool is released, unfinished claims are rejected.
+  /// Judges claims in the background, and calls `completion` on a thread of the pool. When the pool is
+  /// released, unfinished claims are rejected.
   public func judge(
-    _ claims: [Claim], isOffer: Bool = false,
+    _ claims: [Claim], then completion: @escaping @Sendable ([MeasuredRuling]) -> Void
+  ) {
+    judge(claims, isShort: false, then: completion)
+  }
+
+  /// Does a host's job in the background, within the job's time limit, and calls `report` with the
+  /// event for the host on a thread of the pool.
+  public func perform(_ job: SolverJob, report: @escaping @Sendable (HostEvent) -> Void) {
+    guard let claim = job.claim as? Claim else {
+      return report(job.finished(with: Ruling(.rejected(.unavailable("it isn't a claim for Z3")))))
+    }
+    judge([claim], isShort: job.isShort) { report(job.finished(with: $0[0].ruling)) }
+  }
+
+  func judge(
+    _ claims: [Claim], isShort: Bool,
     then completion: @escaping @Sendable ([MeasuredRuling]) -> Void
   ) {
     let none = MeasuredRuling(Ruling(.rejected(.unavailable("no thread could be started"))))
@@ -98,7 +112,7 @@ public final class ProofPool: Adjudicator {
     queue.append(
       claims.enumerated().map { index, claim in
         JobQueue.Job(
-          question: WorkerQuestion(claim: claim, isOffer: isOffer)
+          question: WorkerQuestion(claim: claim, isShort: isShort)
         ) {
           if let all = collected.add($0, at: index) { completion(all) }
         }
@@ -130,13 +144,5 @@ public final class ProofPool: Adjudicator {
         return made.open == 0 ? made.measuredRulings : nil
       }
     }
-  }
-}
-
-extension MeasuredRuling {
-  /// Whether the claim was judged within the time limit of offers.
-  package func wasQuick(for claim: Claim) -> Bool {
-    let limit = ProofWorker.Limit.processorSeconds(for: claim, isOffer: true)
-    return wallTime > .zero && wallTime <= .seconds(UInt64(limit))
   }
 }

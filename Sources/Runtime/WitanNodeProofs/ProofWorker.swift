@@ -28,13 +28,6 @@ enum ProofWorker {
     static let stackBytes = 64 << 20
     /// Processor time to prepare for the next claim, in seconds.
     static let preparationSeconds: UInt = 3
-
-    /// Processor time for a claim, in seconds. An offer gets several times the longest time
-    /// measured for its budget, and a block four times that: correct leaders only propose claims
-    /// that other replicas can judge, unless these are four times slower.
-    static func processorSeconds(for claim: Claim, isOffer: Bool) -> UInt {
-      (isOffer ? 1 : 4) * (1 + UInt(claim.budget) / 500_000)
-    }
   }
 
   /// Serves the socket on standard input until it is closed.
@@ -78,11 +71,13 @@ enum ProofWorker {
     {
       switch command {
       case .answer(let question):
-        witan_limit_processor(
-          Limit.processorSeconds(for: question.claim, isOffer: question.isOffer))
+        witan_limit_processor(UInt(question.claim.timeLimit.rawValue / 1_000_000))
+        // That limit counts whole seconds.
+        if question.isShort { witan_set_processor_timer(UInt(SolverJob.shortTime.rawValue)) }
         let measuredRuling =
           mismatch.map { MeasuredRuling(Ruling(.rejected(.unavailable($0)))) }
           ?? question.answer(by: &judge)
+        if question.isShort { witan_set_processor_timer(0) }
         guard (try? WorkerFrame.send(measuredRuling, to: socket)) != nil else { witan_exit(0) }
         // The solver's state is undefined after it ran out of memory.
         if measuredRuling.ruling.outcome == .rejected(.outOfMemory) { witan_exit(0) }

@@ -6,21 +6,21 @@ import WitanProofs
 /// A claim for a worker.
 struct WorkerQuestion: Canonical, Sendable {
   let claim: Claim
-  /// Whether the claim belongs to an offer, so that no vote depends on it.
-  let isOffer: Bool
+  /// Whether the claim gets only `SolverJob.shortTime`, instead of its own time limit.
+  let isShort: Bool
 
-  init(claim: Claim, isOffer: Bool) {
+  init(claim: Claim, isShort: Bool = false) {
     self.claim = claim
-    self.isOffer = isOffer
+    self.isShort = isShort
   }
 
   func encode(to writer: inout ByteWriter) {
-    writer.write(isOffer)
+    writer.write(isShort)
     writer.write(claim)
   }
 
   init(from reader: inout ByteReader) throws(Malformed) {
-    isOffer = try reader.readFlag("offer flag")
+    isShort = try reader.readFlag("flag of a short attempt")
     claim = try Claim(from: &reader)
   }
 

@@ -51,11 +51,10 @@ struct WorkerProcess: ~Copyable {
   }
 
   mutating func ask(_ question: WorkerQuestion) -> Outcome {
-    let seconds = ProofWorker.Limit.processorSeconds(for: question.claim, isOffer: question.isOffer)
     // A busy machine says nothing about a claim, so only processor time counts. The worker limits
     // that itself; this is for one that hangs, or never gets as far.
     var used = SystemClock.processorTime(of: id)
-    let limit = used + .seconds(10 + UInt64(seconds))
+    let limit = used + question.claim.timeLimit + .seconds(10)
     do throws(WorkerFrame.Failure) {
       try WorkerFrame.send(WorkerCommand.answer(question), to: socket)
       let bytes = try WorkerFrame.receive(from: socket) { [id] in
@@ -68,7 +67,8 @@ struct WorkerProcess: ~Copyable {
       }
       return .lost(.crashed(signal: 0))
     } catch .timedOut {
-      return .lost(.timedOut)
+      // A worker that gets no processor time is frozen or swapped out, which isn't the claim's fault.
+      return .lost(used < limit ? .unavailable("the solver has stalled") : .timedOut)
     } catch {
       return .lost(causeOfDeath)
     }
@@ -80,6 +80,6 @@ struct WorkerProcess: ~Copyable {
   /// Only used after the worker has closed its socket, so waiting is short.
   private var causeOfDeath: Ruling.Rejection {
     let signal = witan_fatal_signal(id)
-    return signal == WITAN_SIGXCPU ? .timedOut : .crashed(signal: signal)
+    return [WITAN_SIGXCPU, WITAN_SIGPROF].contains(signal) ? .timedOut : .crashed(signal: signal)
   }
 }

@@ -9,7 +9,9 @@ final class WorkerSolver: NodeSolver {
 
   /// Throws if the configuration names a library that fails the self-test.
   init(for configuration: NodeConfiguration) throws(Diagnostic) {
-    pool = ProofPool(.workers(library: configuration.solverLibrary, isTested: true))
+    pool = ProofPool(
+      .workers(library: configuration.solverLibrary, isTested: true),
+      lanes: max(SolverJob.fewestWorkers, witan_processors()))
     if let library = configuration.solverLibrary, let fault = pool.findFault() {
       throw Diagnostic(
         "a trial claim fails: \(fault)", remedy: "give the absolute path of a libz3.so", in: library
@@ -28,12 +30,7 @@ final class WorkerSolver: NodeSolver {
   var width: Int { pool.width }
 
   func begin(_ job: SolverJob, report: @escaping @Sendable (HostEvent) -> Void) {
-    guard let claim = job.claim as? Claim else {
-      return report(job.finished(with: Ruling(.rejected(.unavailable("it isn't a claim for Z3")))))
-    }
-    pool.judge([claim], isOffer: !job.isUrgent) {
-      report(job.finished(with: $0[0].ruling, wasQuick: $0[0].wasQuick(for: claim)))
-    }
+    pool.perform(job, report: report)
   }
 }
 

@@ -91,6 +91,9 @@ struct LedgerFixture {
     return receipts
   }
 
+  /// Lets time pass. Each block takes a second.
+  mutating func skip(seconds: UInt64) { height = height.advanced(by: seconds) }
+
   /// Executes a block with a single operation.
   mutating func ask(_ signer: Signer, _ operation: LedgerOperation) throws -> LedgerReceipt {
     try block([(signer, [operation])]).first ?? .done
@@ -123,18 +126,27 @@ struct LedgerFixture {
   }
 
   /// A validator's vote for a block with a false claim.
-  func falseVote(of validator: Int) throws -> FalseVote {
+  /// With `isStatement`, it is the validator's statement that it has proved the claim.
+  func falseVote(of validator: Int, at time: Timestamp = 1, isStatement: Bool = false) throws
+    -> FalseVote
+  {
     let claim = try Claim("false", script: Array("(declare-const p Bool)(assert p)".utf8))
     let proof = LedgerOperation.prove(SignedClaim(claim, author: Self.person(0), chain: chain))
     let request = Request(
       number: 1, expiry: 9, operations: [proof.encoded], signer: Self.person(0), chain: chain)
     let block = Block(
-      height: 1, previous: .zero, proposer: 0, timestamp: 1, epoch: 0, requests: [request])
-    let vote = Statement(.prepare, epoch: 0, view: 0, sequence: 1, digest: block.digest).signed(
+      height: 1, previous: .zero, proposer: 0, timestamp: time, epoch: 0, requests: [request])
+    let statement =
+      isStatement
+      ? .proved(request.digest, in: 0, at: time)
+      : Statement(.prepare, epoch: 0, view: 0, sequence: 1, digest: block.digest)
+    let vote = statement.signed(
       by: ReplicaID(UInt32(validator)), with: Self.validator(validator), chain: chain)
-    return FalseVote(
-      vote: vote, block: BlockExcerpt(block, at: [0]),
-      counterexample: .init(to: claim, values: Array("(define-fun p () Bool true)".utf8)))
+    let values = FalseVote.Counterexample(
+      to: claim, values: Array("(define-fun p () Bool true)".utf8))
+    return isStatement
+      ? FalseVote(proved: vote, request: request, counterexample: values)
+      : FalseVote(vote: vote, block: BlockExcerpt(block, at: [0]), counterexample: values)
   }
 
   /// Two conflicting prepares of a validator.

@@ -47,7 +47,8 @@ struct OffenceTests {
           Amount(draw.integer(in: 1_000_000_000...1_300_000_000))
         }, economy: economy)
       let attacker = draw.integer(in: 0...3)
-      let report = LedgerOperation.denounce(try fixture.falseVote(of: attacker))
+      let report = LedgerOperation.denounce(
+        try fixture.falseVote(of: attacker, isStatement: draw.chance(0.5)))
       let informer = LedgerFixture.person(1)
       let (stake, purse) = (try fixture.validator(attacker).stake, try fixture.balance(informer))
       _ = try fixture.ask(
@@ -66,6 +67,32 @@ struct OffenceTests {
         try fixture.ask(LedgerFixture.person(2), report)
           == .refused(.punished, operation: 0))
       #expect(try fixture.imbalance() == 0)
+    }
+  }
+
+  /// Requirements P16 and P34.
+  @Test(.cases(50))
+  func `T11 false votes and statements cost stake once in a term, and never the seat`() {
+    property { draw in
+      let economy = Economy()
+      var fixture = try LedgerFixture(stakes: Array(repeating: economy.minimumStake, count: 4))
+      let (term, now) = (3_600, 10 * 3_600 + draw.integer(in: 0...3_599))
+      fixture.skip(seconds: UInt64(now - 1))
+      var terms: Set<Int> = []
+      for second in now..<now + 8 {
+        let time = now + draw.integer(in: -2 * term...term / 2)
+        let isStatement = draw.chance(0.5)
+        let vote = try fixture.falseVote(
+          of: 1, at: Timestamp(since1970: .seconds(time)), isStatement: isStatement)
+        let isInTime = (-600...term + 900 + (isStatement ? 600 : 0)).contains(second - time)
+        let isDue = isInTime && terms.insert(time / term).inserted
+        #expect((try fixture.ask(LedgerFixture.person(0), .denounce(vote)) == .done) == isDue)
+      }
+      let culprit = try fixture.validator(1)
+      #expect(culprit.accuracy.count == terms.count && culprit.accuracy.correct == 0)
+      #expect((culprit.stake < economy.minimumStake) == !terms.isEmpty)
+      #expect(fixture.ledger.nextMembers?.count ?? 4 == 4)
+      draw.cover(atLeast: 0.3, "it was punished for two terms", when: terms.count > 1)
     }
   }
 
@@ -137,7 +164,8 @@ struct OffenceTests {
       let real = try fixture.falseVote(of: culprit)
       let vote = SignedStatement(
         statement: real.vote.statement, signer: id, signature: try spoilt(real.vote.signature))
-      let lie = FalseVote(vote: vote, block: real.block, counterexample: real.counterexample)
+      let lie = FalseVote(
+        vote: vote, block: try #require(real.block), counterexample: real.counterexample)
       guard case .conflict(let one, let two) = fixture.doubleSigning(culprit, at: 3) else { return }
       let false2 = SignedStatement(
         statement: two.statement, signer: id, signature: try spoilt(two.signature))

@@ -164,7 +164,7 @@ struct MonitoringTests {
       for incident in watched.monitor.incidents {
         #expect(incident.culprit == ReplicaID(UInt32(attacker)))
         #expect(incident.time > 0 && !incident.proof.isEmpty)
-        if incident.fault == .falseVote {
+        if [.falseVote, .falseEndorsement].contains(incident.fault) {
           let proof = try FalseVote(decoding: incident.proof)
           #expect(proof.culprit == incident.culprit)
         } else {

@@ -98,7 +98,7 @@ struct ProofTests {
       try expectEqual(proofs.map(\.culprit), isFalse ? [ReplicaID(voter)] : [])
       guard let proof = proofs.first else { return }
       let carried = try FalseVote(decoding: proof.encoded)
-      try expectEqual(carried.block.requests.count, 1)
+      try expectEqual(carried.requests.count, 1)
       let operation = LedgerOperation.denounce(carried)
       try expect(application.ledger.deployment.admits(application.request([operation])))
       try expectEqual(try application.execute([operation]), [.done])
@@ -126,7 +126,7 @@ struct ProofTests {
           waiting.insert(request.digest)
           application.respond(to: .offer(request))
           application.respond(to: .returned([request]))
-        case .declined(request.digest, _, _)?: break
+        case .declined(request.digest, _, _, _)?: break
         default: try expect(false)
         }
         try expectEqual(waiting.contains(request.digest), word == "proved")
@@ -186,7 +186,7 @@ struct ProofTests {
       let word = draw.pick(Self.words) ?? "proved"
       let claim = try application.claim("\(word) 1", budget: draw.integer(in: 1...2_000))
       let offer = Question.offer(application.request([claim]))
-      guard case .declined(_, _, let isFinal)? = application.respond(to: offer) else { return }
+      guard case .declined(_, _, let isFinal, _)? = application.respond(to: offer) else { return }
       application.host.parameters.claimBudget = 2_000
       guard case .proved? = application.respond(to: offer) else { return }
       try expect(!isFinal)

@@ -27,7 +27,9 @@ struct ClaimApplication {
           default: .rejected(.script("it says so"))
           }
         let resources = words.count > 1 ? UInt64(words[1]) ?? 0 : 0
-        return Ruling(outcome, resources: resources, size: claim.size)
+        return Ruling(
+          outcome, resources: resources, size: claim.size,
+          counterexample: words.first == "refuted" ? claim.checked([]) : nil)
       }
     }
   }
@@ -105,9 +107,10 @@ struct ClaimApplication {
   mutating func respond(to question: Question) -> Response? {
     if let response = host.respond(to: question) { return response }
     while let run = host.claims.nextJob(), let claim = run.claim as? Claim {
-      host.claims.finish(run, with: adjudicator.rulings(on: [claim])[0], wasQuick: true)
+      host.claims.finish(run, with: adjudicator.rulings(on: [claim])[0])
+      if let again = host.nextJudged() { return host.respond(to: again) }
     }
-    return host.claims.nextQuestion().flatMap { host.respond(to: $0) }
+    return host.nextJudged().flatMap { host.respond(to: $0) }
   }
 
   /// The application's verdict on a block.

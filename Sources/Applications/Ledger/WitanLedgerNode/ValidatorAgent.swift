@@ -26,6 +26,7 @@ public struct ValidatorAgent: NodeAgent {
     case .received(let statement):
       if let vote = detector.record(statement) { falseVotes.append(vote) }
     case .found(let evidence): agent.add(.convict(evidence), at: now)
+    case .foundFalseEndorsement(let evidence): falseVotes.append(FalseVote(evidence))
     case .refused(let block): falseVotes += detector.refuse(block, examiner, asking: host.rulings)
     case .executed(let execution):
       for claim in ((try? examiner.claims(of: execution.requests)) ?? []).map(\.claim)
@@ -43,8 +44,7 @@ public struct ValidatorAgent: NodeAgent {
     for _ in 0..<min(64, unsettled.count) {
       let next = unsettled.removeFirst()
       if settle(next.claim, on: host, at: now) { continue }
-      // The claim crashes this solver, or takes too long. The others may need this verdict for
-      // their quorum.
+      // The solver is busy or unavailable. The others may need this verdict for their quorum.
       if now < next.expiry {
         unsettled.append(next)
       } else {
@@ -52,11 +52,9 @@ public struct ValidatorAgent: NodeAgent {
       }
     }
     // Validators report one after the other, because each report costs a fee.
-    let due = now + .seconds(5) * UInt64(host.replica.id.rawValue % 16)
-    var offences: Set<Offence> = []
-    for vote in exchange(&falseVotes, with: [])
-    where offences.insert(Offence(vote, under: ledger.economy)).inserted {
-      agent.add(.denounce(vote), at: due)
+    let delay = Duration.seconds(5 * Int(host.replica.id.rawValue % 16))
+    for vote in exchange(&falseVotes, with: []) {
+      agent.report(vote, to: ledger, at: now, after: delay)
     }
     return agent.nextRequest(by: signer.publicKey, to: ledger, at: now).map(\.encoded)
   }

@@ -36,9 +36,9 @@ package struct SimulatedAdjudicator: Adjudicator {
       case .unknown, nil: .undecided(.incomplete)
       }
     let source = script.information.first { $0.keyword == ":source" }?.value ?? ""
-    return Ruling(
-      outcome, resources: resources, size: claim.size,
-      counterexample: Array(source.utf8.dropFirst().dropLast()))
+    let values = Array(source.utf8.dropFirst().dropLast())
+    let counterexample: [UInt8]? = if case .refuted = outcome { claim.checked(values) } else { nil }
+    return Ruling(outcome, resources: resources, size: claim.size, counterexample: counterexample)
   }
 }
 

@@ -17,6 +17,7 @@ extension LedgerWorkload {
     switch observation.event {
     case .report(.evidence(let proof)):
       run.duties.agent.add(.convict(proof), at: Timestamp(observation.time))
+    case .report(.falseEndorsement(let evidence)): denounce(FalseVote(evidence), by: node, in: &run)
     case .executed:
       let events = run.cluster.machines[node].host.application.output.events(of: Ledger.Rules.self)
       for case .slashed(let id, let kind, _) in events
@@ -63,15 +64,16 @@ extension LedgerWorkload {
 
   /// Every correct machine finds the proof, which is verified and submitted once.
   private func denounce(_ proof: FalseVote, by node: Int, in run: inout Run) {
-    run.cluster.observe(
-      .denounced(Denunciation(of: proof.vote, for: proof.block.header, encoded: proof.encoded)),
-      at: node)
+    if let header = proof.block?.header {
+      run.cluster.observe(
+        .denounced(Denunciation(of: proof.vote, for: header, encoded: proof.encoded)), at: node)
+    }
     guard submit(proof, in: &run), let examiner = run.examiner else { return }
     do {
       _ = try FalseVote(decoding: proof.encoded).verify(
         by: run.cluster.machines[node].host.verifier, examiner)
     } catch {
-      let detail = "its proof that \(proof.culprit) voted for an invalid block is invalid: \(error)"
+      let detail = "its proof that \(proof.culprit) cast a false vote is invalid: \(error)"
       run.cluster.observe(.lapsed(detail, kind: .falseEvidence), at: node)
     }
   }

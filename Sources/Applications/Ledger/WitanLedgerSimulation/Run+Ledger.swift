@@ -79,7 +79,10 @@ extension Run {
     }
     let due = duties.agent.nextRequest(by: own, to: ledger, at: Timestamp(cluster.now))
     if !due.isEmpty { return due }
-    if cluster.configuration.wrongSolvers == .all, draw.chance(0.25),
+    let mayBeProved =
+      cluster.configuration.wrongSolvers != .none
+      || cluster.configuration.adversaryRoles.contains { $0.adversary == Adversaries.alwaysProved }
+    if mayBeProved, cluster.configuration.judging != .none, draw.chance(0.25),
       let claim = SampleClaims.falseClaim(asked, by: author, chain: cluster.genesis.digest)
     {
       // A refused operation rolls the request back, so that the ledger has no record of the claim.

@@ -6,21 +6,35 @@ struct ProofTally: Sendable {
   /// of the request skip them.
   var informed: [ReplicaID] = []
   /// The time at which this replica next retransmits its proof and the request. Nil until its own
-  /// solver has judged the request.
+  /// solver has judged the request, or a quorum has proved it.
   var due: Micros?
   /// The time at which this replica declines the request, unless a quorum has proved it by then.
   var deadline: Micros = 0
 
-  mutating func add(_ proof: SignedStatement) {
-    statements.removeAll { $0.signer == proof.signer }
-    statements.append(proof)
+  /// Adds a statement. Of two by one signer, keeps the one whose time is nearer to `now`, so that a
+  /// faulty member can't spoil a recent statement by relaying an old one.
+  mutating func add(_ proof: SignedStatement, at now: Timestamp) {
     if !informed.contains(proof.signer) { informed.append(proof.signer) }
+    guard let index = statements.firstIndex(where: { $0.signer == proof.signer }) else {
+      return statements.append(proof)
+    }
+    let former = statements[index]
+    if former.statement.epoch < proof.statement.epoch || proof.skew(at: now) < former.skew(at: now)
+    {
+      statements[index] = proof
+    }
   }
 
-  /// Whether a quorum has proved the request. Only statements of the present epoch count, because a
-  /// member's earlier key may have been stolen.
-  func isQuorum(of members: Membership, in epoch: Epoch) -> Bool {
-    let signers = statements.filter { $0.statement.epoch == epoch }.map(\.signer)
-    return members.quorum.isReached(by: members.power(of: signers))
+  /// The members that have proved the request, with a time within `tolerance` of `now`. Only
+  /// statements of the present epoch count, because a member's earlier key may have been stolen.
+  func signers(in epoch: Epoch, within tolerance: Micros, of now: Timestamp) -> [ReplicaID] {
+    statements.filter { $0.statement.epoch == epoch && $0.skew(at: now) <= tolerance }.map(\.signer)
+  }
+}
+
+extension SignedStatement {
+  fileprivate func skew(at now: Timestamp) -> Micros {
+    let time = statement.provedAt.rawValue
+    return Micros(max(time, now.rawValue) - min(time, now.rawValue))
   }
 }

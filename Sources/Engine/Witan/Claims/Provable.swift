@@ -21,6 +21,14 @@ public struct ProofRequirement: Sendable {
     case inconclusive(reason: String)
     /// Some claim has no ruling, because the solver hasn't run or wasn't available.
     case unjudged(reason: String)
+
+    /// Whether a quorum's proof may take the place of this finding.
+    var isOpen: Bool {
+      switch self {
+      case .inconclusive, .unjudged: true
+      case .proved, .refused: false
+      }
+    }
   }
 
   public let claims: [any Provable]
@@ -63,6 +71,19 @@ public struct ProofRequirement: Sendable {
     case .refused(let reason, _), .inconclusive(let reason), .unjudged(let reason):
       .declined(reason: reason)
     }
+  }
+
+  /// The first claim for which the rulings have a counterexample.
+  func refutation(under rulings: Rulings) -> Refutation? {
+    for claim in claims {
+      guard let ruling = rulings[claim], let counterexample = ruling.counterexample else {
+        continue
+      }
+      return Refutation(
+        claim: claim.digest, title: claim.title, counterexample: counterexample,
+        reason: ruling.outcome.reason ?? "")
+    }
+    return nil
   }
 
   func finding(under rulings: Rulings) -> Finding {

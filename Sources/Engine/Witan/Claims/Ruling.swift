@@ -39,15 +39,16 @@ public struct Ruling: Hashable, Sendable {
   public let resources: UInt64
   /// The difficulty, which determines the reward; zero unless the claim is proved.
   public let difficulty: UInt64
-  /// Definitions in SMT-LIB that refute the claim. Empty if the solver found none within 4 KiB.
-  public let counterexample: [UInt8]
+  /// Definitions in SMT-LIB with which evaluating the claim, without a solver, shows that it is false.
+  /// Nil if the solver found none within 4 KiB, or if the claim can't be evaluated.
+  public let counterexample: [UInt8]?
 
   /// Creates a ruling on a claim of `size` tokens. The difficulty is the solver's work plus one
   /// unit per token, so that a large script alone earns little and no claim is free.
   public init(
-    _ outcome: Outcome, resources: UInt64 = 0, size: Int = 0, counterexample: [UInt8] = []
+    _ outcome: Outcome, resources: UInt64 = 0, size: Int = 0, counterexample: [UInt8]? = nil
   ) {
-    self.counterexample = counterexample.count <= Self.textBytes ? counterexample : []
+    self.counterexample = counterexample?.count ?? 0 <= Self.textBytes ? counterexample : nil
     self.outcome = outcome
     self.resources = resources
     difficulty = outcome == .proved ? resources &+ UInt64(size) : 0
@@ -138,7 +139,8 @@ extension Ruling: Canonical {
     }
     writer.write(resources)
     writer.write(difficulty)
-    writer.write(bytes: counterexample)
+    writer.write(counterexample != nil)
+    if let counterexample { writer.write(bytes: counterexample) }
   }
 
   private static func write(_ tag: UInt8, _ text: String, to writer: inout ByteWriter) {
@@ -169,6 +171,8 @@ extension Ruling: Canonical {
     }
     resources = try reader.readUInt64()
     difficulty = try reader.readUInt64()
-    counterexample = try reader.readBytes("bytes of a counterexample", limit: Self.textBytes)
+    counterexample =
+      try reader.readFlag("counterexample flag")
+      ? reader.readBytes("bytes of a counterexample", limit: Self.textBytes) : nil
   }
 }

@@ -33,7 +33,7 @@ public struct Rulings: Sendable {
 
 extension Ruling {
   fileprivate var weight: Int {
-    1 + (counterexample.count + (outcome.reason ?? "").utf8.count) / 128
+    1 + ((counterexample?.count ?? 0) + (outcome.reason ?? "").utf8.count) / 128
   }
 
   /// A placeholder for a ruling that isn't known. It counts as an unavailable solver, so it neither

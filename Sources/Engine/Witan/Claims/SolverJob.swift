@@ -1,22 +1,30 @@
 /// A claim that a node has to judge for its host.
 @_documentation(visibility: internal)
 public struct SolverJob: Sendable {
+  /// The time limit of a short attempt. Most claims need a few milliseconds.
+  package static let shortTime = Micros.milliseconds(100)
+  /// The fewest workers of a node: one for short attempts, and one for the others.
+  package static let fewestWorkers = 2
+
   public let claim: any Provable
-  /// Whether a vote on a block waits for the ruling. Give a job that isn't urgent only a quarter of
-  /// the time limit. That margin keeps a correct leader from proposing claims that slower replicas
-  /// can't judge in time to vote.
-  public let isUrgent: Bool
+  /// Whether this is a short attempt. If it reaches its time limit, the claim gets another job.
+  package let isShort: Bool
   let digest: Digest
   /// The request or block that waits for the ruling.
   let subject: Digest?
-  /// The senders that are charged for the solver's time. Empty unless the job is for an offered
-  /// request.
+  /// The senders that are charged for the solver's time.
   let senders: [Sender]
   var began: Micros = 0
 
-  /// Returns the event that reports the ruling to the host. `wasQuick` tells whether the solver
-  /// finished within the shorter time limit of jobs that aren't urgent.
-  public func finished(with ruling: Ruling, wasQuick: Bool = true) -> HostEvent {
-    .solved(self, ruling, wasQuick: wasQuick)
-  }
+  /// The processor time after which the node stops the solver, and reports `.rejected(.timedOut)`.
+  public var timeLimit: Duration { Duration(isShort ? Self.shortTime : claim.timeLimit) }
+
+  /// Returns the event that reports the ruling to the host.
+  public func finished(with ruling: Ruling) -> HostEvent { .solved(self, ruling) }
+}
+
+extension Provable {
+  /// The processor time that a node allows for the claim. Some steps of a solver never end, so the
+  /// budget alone is no limit. This is several times the longest time measured for a budget.
+  package var timeLimit: Micros { .seconds(1 + UInt64(budget) / 500_000) }
 }

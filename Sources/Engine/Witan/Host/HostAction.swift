@@ -69,7 +69,7 @@ public enum HostEvent: Sendable {
   /// The result of a `.read` action.
   indirect case read(PageRequest)
   /// The result of a `.solve` action.
-  indirect case solved(SolverJob, Ruling, wasQuick: Bool)
+  indirect case solved(SolverJob, Ruling)
   /// The response to an `.ask` action.
   case response(Response)
 }

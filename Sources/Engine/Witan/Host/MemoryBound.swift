@@ -38,7 +38,9 @@ package struct MemoryBound: Sendable {
     let early = EarlyMessages(peers: 0, parameters: parameters).byteBound
     let served = StateTransfer.breadth * Bounds.chunkBytes
     add("early messages and served pages", (members - 1) * (early + served))
-    add("rulings", 2 * ClaimScheduler.cacheLimit * Self.entryBytes)
+    // Besides the cache, there are the latest refuted requests, and one for each member's evidence.
+    let refuted = (FalseEndorsements.requestLimit + members) * Int(parameters.requestByteLimit)
+    add("rulings", ClaimScheduler.cacheLimit * Self.entryBytes + refuted)
   }
 
   /// The memory for a request in all queues and indexes, beyond its footprint.

@@ -51,14 +51,12 @@ public enum Response: Sendable {
   /// This replica's solver has proved the request's claims. Once a quorum has proved them too, a
   /// `.returned` question puts the request into the queue for proposals.
   case proved(Digest)
-  /// This replica's solver couldn't decide some claims of the request, but a quorum has proved
-  /// them.
+  /// A quorum has proved the request's claims, and this replica's solver hasn't decided them. If the
+  /// solver is still at work, another response follows.
   case endorsed(Digest)
-  /// This replica's solver couldn't decide some claims of these requests in the block. The
-  /// `.validate` question is asked again if a quorum proves them.
-  indirect case undecided(Block, requests: [Digest])
   /// The request must not be proposed. `isFinal` is true if its claims can never be proved.
-  case declined(Digest, reason: String = "", isFinal: Bool = false)
+  indirect case declined(
+    Digest, reason: String = "", isFinal: Bool = false, refutation: Refutation? = nil)
   /// The requests of the next block, in order.
   case assembled([Digest])
   case validated(Digest, Verdict)

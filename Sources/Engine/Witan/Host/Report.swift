@@ -29,6 +29,8 @@ public indirect enum Report: Sendable {
   case impossibleMembers(SequenceNumber, ImpossibleMembership)
   /// Proof of a fault.
   case evidence(Evidence)
+  /// A member has said that it has proved a false claim.
+  case falseEndorsement(FalseEndorsement)
   /// The application refused a proposal.
   case refusedBlock(SequenceNumber, Digest, InvalidBlock)
   /// The replica began to fetch the state at a checkpoint.

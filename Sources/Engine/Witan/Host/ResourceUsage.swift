@@ -39,6 +39,7 @@ extension Host {
       "the reads of pages": engine.reads.count != 0,
       "the postponed questions": !engine.postponed.isEmpty,
       "the solver's places": hosted.claims.running != 0 || hosted.claims.count != 0,
+      "the open blocks": !hosted.openBlocks.isEmpty,
       // Ignore validations of blocks that are already decided. Their questions were withdrawn, so
       // the application's verdict may never come, although a late one would still be accepted.
       "the awaited verdicts": replica.awaitedVerdicts.contains {

@@ -36,7 +36,7 @@ public enum StatementKind: UInt8, CaseIterable, Sendable {
   /// Sends proof that a member is faulty.
   case evidence = 17
   /// The sender's solver has proved the claims (logical statements) of the request with the
-  /// statement's digest.
+  /// statement's digest: see ``Statement/proved(_:in:at:)``.
   case proved = 18
   /// Asks the leader for requests that its proposal names by their digests.
   case fetchRequests = 19

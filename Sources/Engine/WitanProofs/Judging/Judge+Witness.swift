@@ -80,6 +80,10 @@ extension Judge {
       default: outcome = .undecided(.incomplete)
       }
     }
-    return Ruling(outcome, resources: counter.resources, size: closed.tokenCount)
+    // The claim's own witness refutes it, so its counterexample is empty.
+    let counterexample: [UInt8]? = if case .refuted = outcome { claim.checked([]) } else { nil }
+    return Ruling(
+      outcome, resources: counter.resources, size: closed.tokenCount, counterexample: counterexample
+    )
   }
 }

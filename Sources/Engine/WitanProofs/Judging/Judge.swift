@@ -63,7 +63,7 @@ public struct Judge: Adjudicator {
     switch answer {
     case _ where resources > budget: outcome = .undecided(.overBudget)
     case .unsat: outcome = .proved
-    case .sat: return try refutation(of: script, by: solver, after: resources)
+    case .sat: return try refutation(of: claim, script, by: solver, after: resources)
     case .overBudget: outcome = .undecided(.overBudget)
     case .unknown: outcome = .undecided(.incomplete)
     }
@@ -74,7 +74,7 @@ public struct Judge: Adjudicator {
   /// returns a model that violates an assertion, so the model is checked first. If it is wrong, the
   /// claim is undecided rather than refuted.
   private func refutation(
-    of script: Script, by solver: borrowing Solver, after resources: UInt64
+    of claim: Claim, _ script: Script, by solver: borrowing Solver, after resources: UInt64
   ) throws(SolverFault) -> Ruling {
     let model = try solver.model()
     let values = model.constants.compactMap { name, value in
@@ -88,7 +88,8 @@ public struct Judge: Adjudicator {
     // at least 16 bytes. Don't build a counterexample that has too many definitions to fit.
     let fits = script.declarations.count <= Ruling.textBytes / 16
     let counterexample = fits ? try? model.witness(for: script) : nil
-    return Ruling(.refuted(text), resources: resources, counterexample: counterexample ?? [])
+    return Ruling(
+      .refuted(text), resources: resources, counterexample: counterexample.flatMap(claim.checked))
   }
 
   /// Searches for an assignment that satisfies a script, to be used as a claim's witness. Returns
@@ -100,6 +101,13 @@ public struct Judge: Adjudicator {
     try solver.add(script)
     guard try solver.check() == .sat else { return nil }
     return try solver.model().witness(for: script)
+  }
+}
+
+extension Claim {
+  /// Returns the values if they refute the claim without a solver.
+  package func checked(_ counterexample: [UInt8]) -> [UInt8]? {
+    counterexample.count <= Ruling.textBytes && isRefuted(by: counterexample) ? counterexample : nil
   }
 }
 

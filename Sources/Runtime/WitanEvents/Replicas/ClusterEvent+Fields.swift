@@ -134,7 +134,8 @@ extension ProvedFault: EventField {
 
   init?(field: JSON) {
     let all =
-      [.omission, .falseVote, .overstay] + StatementKind.allCases.map { Self.conflicting($0) }
+      [.omission, .falseVote, .overstay, .falseEndorsement]
+      + StatementKind.allCases.map { Self.conflicting($0) }
     guard let fault = all.first(where: { $0.field == field }) else { return nil }
     self = fault
   }

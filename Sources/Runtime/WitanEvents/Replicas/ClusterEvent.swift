@@ -197,7 +197,7 @@ extension MessageSummary {
   init(_ statement: Statement) {
     self.init(
       kind: statement.kind, view: statement.view,
-      sequence: statement.sequence == 0 ? nil : statement.sequence,
+      sequence: statement.sequence == 0 || statement.kind == .proved ? nil : statement.sequence,
       digest: statement.digest.shortened)
   }
 }

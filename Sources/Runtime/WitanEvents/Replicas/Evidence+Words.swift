@@ -61,6 +61,7 @@ extension Conviction {
     if let kind = fault.conflict {
       return "signed two conflicting \(kind.name) messages\(location)"
     }
+    if fault == .falseEndorsement { return "said that it had proved a false claim" }
     if fault == .overstay { return "voted\(location) after its membership had ended" }
     return fault == .omission
       ? "committed\(location), but left that out of its view-change"

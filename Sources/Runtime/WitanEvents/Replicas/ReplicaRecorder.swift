@@ -98,6 +98,8 @@ public struct ReplicaRecorder: Sendable {
     switch report {
     case .enteredEpoch(let epoch, let members): entered(epoch, members, by: actor)
     case .evidence(let proof): proved(proof, by: actor)
+    case .falseEndorsement(let evidence):
+      proved(.falseEndorsement, evidence.statement, proof: evidence.encoded, by: actor)
     default: if let event = report.event { record(event: event, by: actor) }
     }
   }
@@ -195,7 +197,8 @@ extension Report {
     case .damaged: return .stateDiverged(sequence: 0, root: Digest.zero.shortened, isDamaged: true)
     case .diverged(let sequence, let own, _):
       return .stateDiverged(sequence: sequence, root: own.shortened, isDamaged: false)
-    case .enteredEpoch, .evidence, .turnEnded, .votesAgain, .split, .brokenInvariant,
+    case .enteredEpoch, .evidence, .falseEndorsement, .turnEnded, .votesAgain, .split,
+      .brokenInvariant,
       .outdated, .migrating,
       .failedMigration, .failedAlarm, .transferEnded:
       return nil

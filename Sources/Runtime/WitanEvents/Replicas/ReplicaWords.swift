@@ -45,6 +45,8 @@ public enum ProvedFault: Hashable, Sendable, Codable {
   case falseVote
   /// Voted after its membership had ended.
   case overstay
+  /// Said that it had proved a false claim.
+  case falseEndorsement
 
   /// The kind of the conflicting statements, if that is the fault.
   public var conflict: StatementKind? {

@@ -36,6 +36,8 @@ public struct NodeConfiguration: Sendable {
   /// The absolute path of the Z3 library that judges claims. By default it is the one that this
   /// program has loaded.
   public var solverLibrary: String?
+  /// Replaces the workers that run Z3.
+  package var solver: (any NodeSolver)?
   /// Sends requests with the node's own key.
   public var agent: (any NodeAgent)?
   /// Further questions that clients may ask this node with `ApplicationClient.askNodes`, by method.

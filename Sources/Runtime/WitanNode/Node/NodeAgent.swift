@@ -18,6 +18,7 @@ public enum NodeActivity {
   /// Another replica's statement, with a valid signature.
   case received(SignedStatement)
   case found(Evidence)
+  case foundFalseEndorsement(FalseEndorsement)
   /// The application has refused a proposed block.
   case refused(Block)
   /// The host's application is in the state after this block.

@@ -19,6 +19,7 @@ extension NodeConfiguration {
   /// Nil for an application without claims.
   func makeSolver(for application: Deployment) throws(Diagnostic) -> (any NodeSolver)? {
     guard let obligation = application.obligation else { return nil }
+    if let solver { return solver }
     guard let claim = obligation as? any JudgedByWorkers.Type else {
       throw Diagnostic(
         "the application has claims, and the node can't judge them",

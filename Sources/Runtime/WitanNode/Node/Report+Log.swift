@@ -20,6 +20,7 @@ extension Report {
     case .impossibleMembers(let sequence, let reason):
       return (.error, "the members named after block \(sequence) can't form an epoch: \(reason)")
     case .evidence(let evidence): return (.error, "\(evidence.culprit) is proven to be faulty")
+    case .falseEndorsement(let evidence): return (.error, "\(evidence.culprit) \(evidence.words)")
     case .refusedBlock(let sequence, _, let reason):
       return (.notice, "the application refused block \(sequence): \(reason)")
     case .transferBegan(let sequence):

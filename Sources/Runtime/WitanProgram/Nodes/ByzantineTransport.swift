@@ -18,6 +18,22 @@ package enum NodeAdversary: String, CaseIterable, Sendable {
   /// It votes for two blocks at each sequence. Some replicas receive both votes, and so have
   /// evidence against it.
   case doubleVoting = "double-voter"
+  /// It solves no claim, and says that it has proved each one.
+  case alwaysProved = "always-proved"
+
+  func corrupt(_ configuration: inout NodeConfiguration) throws {
+    if self == .alwaysProved { configuration.solver = AgreeingSolver() }
+    configuration.transport = ByzantineTransport(
+      try configuration.makeTransport(), self, configuration)
+  }
+}
+
+private struct AgreeingSolver: NodeSolver {
+  let width = 1
+
+  func begin(_ job: SolverJob, report: @escaping @Sendable (HostEvent) -> Void) {
+    report(job.finished(with: Ruling(.proved, resources: 1)))
+  }
 }
 
 /// Carries the frames of a Byzantine node.
@@ -49,6 +65,7 @@ final class ByzantineTransport: Transport {
     let honest = honest
     switch adversary {
     case .silent: break
+    case .alwaysProved: honest.send(frames)
     case .slow:
       Task {
         try await Task.sleep(for: .milliseconds(150))

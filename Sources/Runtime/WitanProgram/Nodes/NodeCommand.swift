@@ -161,8 +161,7 @@ package enum NodeCommand {
       var configuration = try configuration(options)
       if let adversary = options.adversary {
         output.warning("THIS NODE IS BYZANTINE (\(adversary)). Use it only to test a network.")
-        configuration.transport = ByzantineTransport(
-          try configuration.makeTransport(), adversary, configuration)
+        try adversary.corrupt(&configuration)
       }
       // Otherwise the first error would advise another port.
       if let folder = options.data, DataFolder(folder).isInUse {

@@ -17,6 +17,7 @@ struct NodeHealth: Sendable {
   struct Inspection: Sendable {
     let members: Membership
     let evidence: [Evidence]
+    var falseEndorsements: [FalseEndorsement] = []
     var split: StateSplit?
     var brokenInvariant: String?
     var isMigrationAborted = false
@@ -55,7 +56,10 @@ struct NodeHealth: Sendable {
     if status.executed != self.status.executed || status.waitingRequests == 0 || self.now == 0 {
       progressed = now
     }
-    if let new, new.evidence.contains(where: { !inspection.evidence.contains($0) }) {
+    if let new,
+      new.evidence.contains(where: { !inspection.evidence.contains($0) })
+        || new.falseEndorsements.last?.statement != inspection.falseEndorsements.last?.statement
+    {
       evidenceArrived = now
     }
     let before = inspection.members.members.map { ($0.id, standing(of: $0.id)) }
@@ -198,7 +202,11 @@ struct NodeHealth: Sendable {
   private var conviction: String? {
     guard let evidenceArrived, now - evidenceArrived < .seconds(3_600) else { return nil }
     let culprits = Set(inspection.evidence.map(\.culprit)).sorted()
-    return "there is evidence against \(culprits.map { "\($0)" }.listed(by: "and"))"
+    let names = culprits.map { "\($0)" }.listed(by: "and")
+    let problems =
+      (culprits.isEmpty ? [] : ["there is evidence against \(names)"])
+      + inspection.falseEndorsements.suffix(4).map { "\($0.culprit) \($0.words)" }
+    return problems.isEmpty ? nil : problems.joined(separator: "; ")
   }
 
   private var shortage: String? {

@@ -95,14 +95,18 @@ extension NodeService {
 
   private var getEvidence: RPCMethod {
     RPCMethod(
-      "node_getEvidence", "Proofs of faults, which the genesis alone is enough to check.",
+      "node_getEvidence",
+      "Proofs of faults: conflicting messages, and false claims that members said they had proved.",
       returns: [["replica": .count, "fault": .text, "proof": .encoded]], cost: .high
     ) { [self] _ in
-      .list(try inspect { $0.replica.gatheredEvidence }) { proof in
-        [
-          "replica": .count(proof.culprit.rawValue), "fault": .string(proof.words),
-          "proof": .hex(proof.encoded),
-        ]
+      let (evidence, endorsements) = try inspect {
+        ($0.replica.gatheredEvidence, $0.falseEndorsements)
+      }
+      let faults =
+        evidence.map { ($0.culprit, $0.words, $0.encoded) }
+        + endorsements.map { ($0.culprit, $0.words, $0.encoded) }
+      return .list(faults) { culprit, words, bytes in
+        ["replica": .count(culprit.rawValue), "fault": .string(words), "proof": .hex(bytes)]
       }
     }
   }

@@ -110,6 +110,7 @@ public final class NodeService<App: ReplicatedApplication>: Sendable {
       let replica = host.replica
       let inspection = NodeHealth.Inspection(
         members: replica.currentMembers, evidence: replica.gatheredEvidence,
+        falseEndorsements: host.falseEndorsements,
         split: replica.split,
         brokenInvariant: replica.brokenInvariant,
         isMigrationAborted: host.governance.isMigrationAborted, statistics: host.engine.statistics,

@@ -233,7 +233,11 @@ struct ScenarioDraft {
     scenario.saveTime = time(upTo: .seconds(1))
     scenario.queryTime = time(upTo: .seconds(1))
     if scenario.judge != .none || isCustom {
-      scenario.solverTime = time(upTo: scenario.viewTimeout / 4)
+      // The simulator cuts this off at each claim's time limit.
+      let longest = Micros.milliseconds(draw.pick([2, 20, 200, 2_000, 30_000]) ?? 2)
+      scenario.solverTime = .uniform(low: 0, high: longest.rawValue)
+      scenario.solverSlowness = (0..<draw.integer(in: 1...3)).map { _ in draw.integer(in: 1...4) }
+      if scenario.judge != .none, draw.chance(0.5) { scenario.cores = 2 }
     }
   }
 

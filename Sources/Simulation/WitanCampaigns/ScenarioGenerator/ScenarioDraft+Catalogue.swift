@@ -46,10 +46,14 @@ extension ScenarioDraft {
   /// Has some of the adversaries attack claims.
   mutating func attackClaims(_ draw: inout Draw) {
     if draw.chance(0.5) { scenario.undecided = draw.pick([0.05, 0.25]) ?? 0 }
-    let roles = ["invalid-blocks", "wrong-verdicts"].filter(profile.adversaries.contains)
+    var roles = ["invalid-blocks", "wrong-verdicts", Adversaries.alwaysProved]
+    if scenario.application.isStore {
+      roles += [Adversaries.claimAmbush, Adversaries.endlessClaims]
+    }
+    roles = roles.filter(profile.adversaries.contains)
     guard !roles.isEmpty, scenario.twins.isEmpty else { return }
     for index in scenario.adversaries.indices
-    where draw.chance(scenario.application.isStore ? 0.2 : 0.5) {
+    where draw.chance(scenario.application.isStore ? 0.3 : 0.5) {
       // There may be more former members than members.
       guard scenario.adversaries[index].adversary != Adversaries.formerMember,
         scenario.adversaries[index].tactic == nil, scenario.adversaries[index].custom == nil

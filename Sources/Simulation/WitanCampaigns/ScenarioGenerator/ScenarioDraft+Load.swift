@@ -98,7 +98,9 @@ extension ScenarioDraft {
     if draw.chance(profile.share(of: .digests)) { scenario.digestThreshold = 0 }
     if draw.chance(profile.share(of: .deltas)) { scenario.deltaThreshold = draw.integer(in: 0...2) }
     if draw.chance(profile.share(of: .smallQueues)) {
-      scenario.queuePlaces = draw.integer(in: 4...16)
+      // For a single call with claims, a statement of each member waits in these queues.
+      let least = scenario.judge == .none ? 0 : scenario.replicas + scenario.reserve
+      scenario.queuePlaces = max(least, draw.integer(in: 4...16))
     }
   }
 

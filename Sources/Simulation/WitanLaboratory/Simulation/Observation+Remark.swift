@@ -33,6 +33,7 @@ extension Report {
     case .failedMigration(let reason), .failedAlarm(let reason): .init(detail: reason)
     case .impossibleMembers(_, let reason): .init(detail: "\(reason)")
     case .evidence(let proof): .init(detail: proof.words)
+    case .falseEndorsement(let evidence): .init(detail: evidence.words)
     case .rejected(let rejection, _, _): .init(detail: "\(rejection)")
     case .refusedBlock(_, _, let reason): .init(detail: "\(reason)")
     default: nil

@@ -76,6 +76,9 @@ extension RunReport {
       + run.oracle.accountability.falseVotes.map {
         Proof(culprit: $0.culprit, isFalseVote: true, words: $0.words, bytes: $0.encoded)
       }
+      + run.oracle.accountability.falseEndorsements.map {
+        Proof(culprit: $0.culprit, isFalseVote: true, words: $0.words, bytes: $0.encoded)
+      }
   }
 
   /// Prints the first evidence of each kind against each replica.

@@ -58,6 +58,9 @@ public enum Adversaries {
   package static let liar = "liar"
   package static let slowBlocks = "slow-blocks"
   package static let requestCopier = "request-copier"
+  package static let alwaysProved = "always-proved"
+  package static let claimAmbush = "claim-ambush"
+  package static let endlessClaims = "endless-claims"
 
   public static func named(_ name: String) -> Behaviour? { all.first { $0.name == name } }
 
@@ -104,6 +107,13 @@ public enum Adversaries {
       "Tries to starve clients: relays their requests first, queued behind its own expensive ones.",
       RequestCopier()),
     Behaviour(
+      claimAmbush,
+      "Completes a quorum of \"proved\" for some members only, keeps the others' solvers busy, and doesn't vote.",
+      ClaimAmbush()),
+    Behaviour(
+      endlessClaims, "As leader, proposes claims that use up the solver's time limit.",
+      EndlessClaims()),
+    Behaviour(
       windowFiller,
       "As leader, withholds its first proposal, and fills the window with large blocks that can't be validated without it.",
       WindowFiller()),
@@ -121,6 +131,8 @@ public enum Adversaries {
       "invalid-blocks",
       "Proposes blocks that the application or the protocol rejects.", InvalidProposer()),
     Behaviour("wrong-verdicts", "Rejects valid blocks and votes for invalid ones.", WrongJudge()),
+    Behaviour(
+      alwaysProved, "Says that it has proved every claim, also false ones.", AlwaysProved()),
     Behaviour(
       liar, "Changes any field of any message, reply, answer or call, and signs the result.",
       tactic: .forge(.all)),

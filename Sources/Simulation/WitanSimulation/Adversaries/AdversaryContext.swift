@@ -25,6 +25,8 @@ public struct AdversaryContext: Sendable {
   static let addresses: UInt32 = 5
 
   public let now: Micros
+  /// The time of day on the machine's clock.
+  private(set) var timeOfDay: Timestamp = 0
   /// The index of the machine. Twins are two machines with one replica ID.
   public let machine: Int
   /// Whether this machine is the second of two twins, which share one replica ID and key.
@@ -93,6 +95,7 @@ public struct AdversaryContext: Sendable {
       coalition: coalition)
     lastDecision = machine.host.decision(at: executed)
     stableCheckpoint = machine.host.stableCheckpoint
+    timeOfDay = machine.clock.moment(at: now).timeOfDay
   }
 
   @inline(never)

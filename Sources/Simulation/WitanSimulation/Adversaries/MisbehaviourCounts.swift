@@ -70,7 +70,7 @@ package struct MisbehaviourCounts: Hashable, Sendable {
       case (.validated(let a, let verdict), .validated(let b, let other)):
         a == b && verdict == other
       case (.assembled(let digests), .assembled(let others)): digests == others
-      case (.some, nil), (nil, .some): false
+      case (.some, nil), (nil, .some), (.proved, .declined): false
       default: true
       }
     if !isSame { misjudged += 1 }

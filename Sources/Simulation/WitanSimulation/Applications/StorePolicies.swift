@@ -64,14 +64,30 @@ extension KeyValueStore.Command {
     signal("members", (try? CBOR.encode(members)) ?? [])
   }
 
+  /// A command with a true claim, for which a solver needs `time`. The default budget allows the
+  /// longest time. Commands with different numbers have different claims.
+  package static func solve(
+    _ number: UInt64, taking time: Micros, budget: UInt32 = Parameters().claimBudget
+  ) -> Self {
+    signal("solve", time.rawValue.encoded + budget.encoded + number.encoded)
+  }
+
   /// The claims that a solver must prove for this command, in scenarios that use claims.
   var claims: [ModelClaim] {
+    if case .put(Self.solverKey, let value) = self {
+      guard let value, let time = try? UInt64(decoding: Array(value.prefix(8))),
+        let budget = try? UInt32(decoding: Array(value.dropFirst(8).prefix(4)))
+      else { return [] }
+      return [ModelClaim(digest: encodedDigest, isTrue: true, budget: budget, time: Micros(time))]
+    }
     // Plain writes have no claims. The operators' commands and the last writes of a run are of this
     // kind, and must be executed even if the members' solvers disagree.
     if case .put = self, self != .refutable { return [] }
     let claim = ModelClaim(digest: encodedDigest, isTrue: self != .refutable)
     return !claim.isTrue || claim.digest.bytes[0] < 64 ? [claim] : []
   }
+
+  private static let solverKey = solve(0, taking: 0).entry.key
 
   var isSignal: Bool { entry.key.count > 1 && entry.key[0] == UInt8(ascii: "#") }
 
@@ -164,9 +180,14 @@ struct ModelClaim: Provable {
   let digest: Digest
   let isTrue: Bool
   let title = "the command"
-  let budget: UInt32 = 1
+  var budget: UInt32 = 1
+  /// The time that a solver needs for it. If nil, the scenario's `solverTime` decides.
+  var time: Micros?
 
-  func judgeInThisProcess() -> Ruling { Ruling(isTrue ? .proved : .refuted("it says so itself")) }
+  func judgeInThisProcess() -> Ruling {
+    guard time ?? 0 <= timeLimit else { return Ruling(.rejected(.timedOut)) }
+    return isTrue ? Ruling(.proved) : Ruling(.refuted("it says so itself"), counterexample: [])
+  }
 }
 
 extension Deployment {

@@ -13,6 +13,8 @@ package struct AccountabilityChecker: Checker {
   package private(set) var convictions: [ReplicaID: Micros] = [:]
   /// The votes for invalid blocks that the application has proved, one for each replica and block.
   package private(set) var falseVotes: [Denunciation] = []
+  /// The first evidence against each replica that has said "proved" for a false claim.
+  package private(set) var falseEndorsements: [FalseEndorsement] = []
   /// The result of auditing the correct machines' disks after a fork. Nil if there was no such
   /// audit.
   package private(set) var verdict: Audit.Findings?
@@ -34,6 +36,7 @@ package struct AccountabilityChecker: Checker {
     guard context.isCorrect(observation.node) else { return }
     switch observation.event {
     case .report(.evidence(let proof)): check(proof, observation)
+    case .report(.falseEndorsement(let evidence)): check(evidence, observation)
     case .denounced(let proof): check(proof, observation)
     case .report(.rejected(let rejection, let kind, let sender?))
     where rejection.provesFault && (!rejection.restsOnDecisions || isWithinFaultBound):
@@ -91,6 +94,15 @@ package struct AccountabilityChecker: Checker {
     falseVotes.append(proof)
     if context.isFaulty(culprit) || !context.mayVoteAgainstQuorum(culprit) {
       convict(culprit, "denounces", observation)
+    }
+  }
+
+  private mutating func check(_ evidence: FalseEndorsement, _ observation: Observation) {
+    let culprit = evidence.culprit
+    guard !falseEndorsements.contains(where: { $0.culprit == culprit }) else { return }
+    falseEndorsements.append(evidence)
+    if context.isFaulty(culprit) || !context.mayVoteAgainstQuorum(culprit) {
+      convict(culprit, "reports a false statement of", observation)
     }
   }
 

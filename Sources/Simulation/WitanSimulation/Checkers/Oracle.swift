@@ -228,7 +228,7 @@ package struct Oracle: Sendable {
       validity.observe(observation)
       state.observe(observation)
       followEpoch()
-    case .evidence, .rejected, .invalidChunk: accountability.observe(observation)
+    case .evidence, .falseEndorsement, .rejected, .invalidChunk: accountability.observe(observation)
     case .brokenInvariant(let fault) where context.isCorrect(observation.node):
       lapses.add(.invariant, at: observation, detail: fault)
     case .suspected: urgent = observation.node

@@ -43,6 +43,8 @@ extension Cluster {
     /// The number of consecutive clients that share one network address.
     package var clientsPerAddress = 1
     package var solverTime: Distribution?
+    /// How many times as long each replica's solver needs: see ``Scenario/solverSlowness``.
+    package var solverSlowness: [Int] = []
     /// The share of claims that a machine's solver can neither prove nor refute. Each machine's
     /// solver fails on different claims.
     package var undecided = 0.0
@@ -121,6 +123,17 @@ extension Cluster {
     /// The time that a replica needs to execute one unit of a block's cost.
     func unitTime(of replica: ReplicaID) -> Micros {
       unitTimes.isEmpty ? 0 : unitTimes[Int(replica.rawValue) % unitTimes.count]
+    }
+
+    /// The time that a replica's solver needs for a claim. Only a claim that names its own time can
+    /// exceed its limit, because the workloads expect their other claims to be judged.
+    func solverTime(for claim: any Provable, at replica: ReplicaID) -> Micros? {
+      let slowness =
+        solverSlowness.isEmpty ? 1 : solverSlowness[Int(replica.rawValue) % solverSlowness.count]
+      if let time = (claim as? ModelClaim)?.time { return time * UInt64(slowness) }
+      guard let solverTime else { return nil }
+      let dice = claim.digest.bytes.prefix(8).reduce(0) { $0 << 8 | UInt64($1) }
+      return min(Micros(solverTime.sample(dice)) * UInt64(slowness), claim.timeLimit)
     }
 
     /// Creates the genesis, and the application in its initial state.

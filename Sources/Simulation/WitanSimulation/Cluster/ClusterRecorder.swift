@@ -101,6 +101,7 @@ package struct ClusterRecorder: Sendable {
     // Don't record evidence that a Byzantine replica reports. A member counts as convicted only if
     // a correct replica holds the evidence.
     case .report(.evidence) where attackers.contains(observation.node),
+      .report(.falseEndorsement) where attackers.contains(observation.node),
       .denounced where attackers.contains(observation.node):
       break
     case .misbehaved(let act):

@@ -26,11 +26,12 @@ enum Repair {
     return core
   }
 
-  /// Gives the machines in `core` good links, clocks, disks and programs, and all clients good
-  /// links. All other faults are frozen: no planned fault begins or ends any more.
+  /// Gives the machines in `core` good links, clocks, disks, solvers and programs, and all clients
+  /// good links. All other faults are frozen: no planned fault begins or ends any more.
   static func apply(to core: NodeSet, in cluster: inout Cluster) {
     cluster.freezePlan()
     cluster.fabric.favour(core)
+    cluster.configuration.solverTime = nil
     let time = cluster.configuration.origin.time + cluster.now
     let syncTime = cluster.configuration.usualSyncTime
     for node in core {
@@ -58,7 +59,7 @@ enum Repair {
   static func messageDelay(in cluster: Cluster) -> Micros {
     let configuration = cluster.configuration
     let tasks = [
-      configuration.validationTime, configuration.solverTime, configuration.executionTime,
+      configuration.validationTime, configuration.executionTime,
       configuration.saveTime, configuration.queryTime,
     ]
     let costs = configuration.costs

@@ -187,7 +187,8 @@ extension Machine {
     default: break
     }
     begin(action)
-    guard var span = tasks.duration(of: action, on: disk, in: environment.configuration) else {
+    guard var span = tasks.duration(of: action, at: id, on: disk, in: environment.configuration)
+    else {
       return finish(action, job: nil, in: &environment)
     }
     var job: ExecutionJob?
@@ -233,6 +234,9 @@ extension Machine {
     case .ask(let question):
       guard let response = respond(to: question, job: job, in: &environment) else { return }
       host.handle(.response(response), at: moment)
+    case .solve(let job)
+    where environment.configuration.solverTime(for: job.claim, at: id) ?? 0 > Micros(job.timeLimit):
+      host.handle(job.finished(with: Ruling(.rejected(.timedOut))), at: moment)
     case .write, .rewrite:
       let hadCheckpoint = life == 0 || host.stableCheckpoint != nil
       recordEndOfJournal()

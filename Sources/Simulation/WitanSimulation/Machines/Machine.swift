@@ -126,7 +126,7 @@ package struct Machine: HostHarness, Sendable {
   private mutating func configureHost(_ configuration: Cluster.Configuration) {
     host.sources = configuration.sources(of: Int(id.rawValue))
     host.checkingThreads = configuration.cores
-    host.solverConcurrency = configuration.cores
+    host.solverConcurrency = max(SolverJob.fewestWorkers, configuration.cores)
     if let places = configuration.queuePlaces { host.limitQueues(to: places) }
   }
 

@@ -47,7 +47,7 @@ struct Tasks: Sendable {
 
   /// Draws the duration of an action. Returns nil for one that is complete at once.
   mutating func duration(
-    of action: HostAction, on disk: borrowing Disk,
+    of action: HostAction, at replica: ReplicaID, on disk: borrowing Disk,
     in configuration: borrowing Cluster.Configuration
   ) -> Micros? {
     switch action {
@@ -64,7 +64,9 @@ struct Tasks: Sendable {
       let work = configuration.commandTime * UInt64(commands)
       if let time = sample(configuration.executionTime) { return time + work }
       return configuration.unitTimes.isEmpty ? nil : work
-    case .solve: return sample(configuration.solverTime)
+    case .solve(let job):
+      let time = configuration.solverTime(for: job.claim, at: replica)
+      return time.map { min($0, Micros(job.timeLimit)) }
     // Validating a block takes time even if its requests were validated before. An immediate
     // response would exercise fewer orders of events.
     case .ask(.offer), .ask(.validate): return sample(configuration.validationTime)

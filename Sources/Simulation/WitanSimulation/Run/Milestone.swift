@@ -88,6 +88,8 @@ public enum Milestone: String, CaseIterable, Sendable {
   case claimPaid = "claim-paid"
   /// A vote for a block with false claims was proved.
   case falseVote = "false-vote"
+  /// A member's statement that it had proved a false claim was found.
+  case falseEndorsement = "false-endorsement"
   /// A peer sent a false chunk of state.
   case falseState = "false-state"
   /// A message was rejected that no correct replica sends.

@@ -128,6 +128,7 @@ package struct MilestoneWatch: Sendable {
     case .outdated: record(.outdated)
     case .votesAgain: record(.votesAgain)
     case .evidence: record(.evidence)
+    case .falseEndorsement: record(.falseEndorsement)
     case .invalidChunk: record(.falseState)
     case .refusedBlock: record(.blockRefused)
     case .rejected(let rejection, _, _): if rejection.provesFault { record(.refusal) }

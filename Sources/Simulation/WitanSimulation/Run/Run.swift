@@ -303,6 +303,8 @@ package struct Run: Sendable {
       pending[header.height]?.voters = certificate.commits.seats.compactMap { seat in
         seat.index < members.count ? members[seat].id : nil
       }
+    case .falseEndorsement(let evidence):
+      blame(evidence.culprit) { $0.convictedAt = $0.convictedAt ?? observation.time }
     case .stable(let certificate): certified = max(certified, certificate.sequence)
     case .suspected(let leader, let view, _):
       suspicions.insert(ViewID(view, in: cluster.replica(at: observation.node).epoch))

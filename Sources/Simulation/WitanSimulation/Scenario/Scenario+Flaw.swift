@@ -22,8 +22,9 @@ extension Scenario {
         "only a store can begin at a later height or time",
         remedy: "leave out the application")
     }
-    if costs == .free, cores != Scenario().cores {
-      return Diagnostic(["cores", "costs"], "cores requires costs", remedy: "set costs measured")
+    if costs == .free, judge == .none, cores != Scenario().cores {
+      return Diagnostic(
+        ["cores", "costs"], "cores requires costs or claims", remedy: "set costs measured")
     }
     for (index, role) in adversaries.enumerated() {
       for nodes in [role.machines, role.victims ?? []] {

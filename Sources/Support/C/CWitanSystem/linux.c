@@ -94,7 +94,7 @@ void witan_filter_calls(void) {
       ALLOW(mmap), ALLOW(mprotect), ALLOW(munmap), ALLOW(brk), ALLOW(mremap), ALLOW(madvise),
       ALLOW(rt_sigaction), ALLOW(rt_sigprocmask), ALLOW(rt_sigreturn), ALLOW(tgkill), ALLOW(exit), ALLOW(exit_group),
       ALLOW(sched_yield), ALLOW(futex), ALLOW(getpid), ALLOW(gettid), ALLOW(getrusage), ALLOW(sysinfo), ALLOW(prlimit64),
-      ALLOW(clock_gettime), ALLOW(getrandom), DENY};
+      ALLOW(clock_gettime), ALLOW(getrandom), ALLOW(setitimer), DENY};
   // Without the first call, only root may install a filter.
   prctl(PR_SET_NO_NEW_PRIVS, 1L, 0L, 0L, 0L);
   prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &(struct sock_fprog){sizeof filter / sizeof *filter, filter});

@@ -2,9 +2,10 @@
 #include "platform.h"
 
 #include <spawn.h>
+#include <sys/time.h>
 #include <sys/wait.h>
 
-EXPORT(SIGCHLD) EXPORT(SIGKILL) EXPORT(SIGTERM) EXPORT(SIGXCPU)
+EXPORT(SIGCHLD) EXPORT(SIGKILL) EXPORT(SIGPROF) EXPORT(SIGTERM) EXPORT(SIGXCPU)
 
 #ifdef __APPLE__
 #include <crt_externs.h>
@@ -193,6 +194,11 @@ void witan_limit_processor(unsigned long seconds) {
   seconds += usage.ru_utime.tv_sec + usage.ru_stime.tv_sec + (usage.ru_utime.tv_usec + usage.ru_stime.tv_usec) / 1000000 + 1;
   limit.rlim_cur = seconds < limit.rlim_max ? seconds : limit.rlim_max;
   setrlimit(RLIMIT_CPU, &limit);
+}
+
+void witan_set_processor_timer(unsigned long microseconds) {
+  struct itimerval timer = {.it_value = {.tv_sec = microseconds / 1000000, .tv_usec = microseconds % 1000000}};
+  setitimer(ITIMER_PROF, &timer, NULL);
 }
 
 int witan_take_standard_input(void) {

@@ -7,12 +7,13 @@ extension Format {
   static let claims: [Format] = [
     Format(Claim.self, examples: [try Example.claim.claim]),
     Format(SignedClaim.self, examples: [try Example.claim]),
-    Format(FalseVote.self, examples: [Example.falseVote]),
-    Format(BlockExcerpt.self, examples: [Example.falseVote.block]),
+    Format(FalseVote.self, examples: [Example.falseVote, try Example.falseEndorsement]),
+    Format(BlockExcerpt.self, examples: [BlockExcerpt(Example.blocks[0], at: [1])]),
     Format(
       Ruling.self,
       examples: [
-        Ruling(.proved, resources: 512, size: 40), Ruling(.refuted("x = 3"), resources: 512),
+        Ruling(.proved, resources: 512, size: 40),
+        Ruling(.refuted("x = 3"), resources: 512, counterexample: [1]),
         Ruling(.rejected(.crashed(signal: 11))),
       ]),
   ]
@@ -41,6 +42,15 @@ extension Example {
   static var falseVote: FalseVote {
     let statement = Statement(.prepare, epoch: 0, sequence: 1, digest: blocks[0].digest)
     return FalseVote(vote: network.sign(statement, by: 2), block: BlockExcerpt(blocks[0], at: [1]))
+  }
+
+  static var falseEndorsement: FalseVote {
+    get throws(Malformed) {
+      let request = blocks[0].requests[1]
+      return FalseVote(
+        proved: network.sign(.proved(request.digest, in: 0, at: 1), by: 2), request: request,
+        counterexample: .init(to: try claim.claim, values: [1]))
+    }
   }
 
   static let measuredRuling = MeasuredRuling(

@@ -105,6 +105,21 @@ struct MockNetworkTests {
     }
   }
 
+  @Test func `E-D5 a peer is known by a signed record, which no other key can change`() throws {
+    let network = try createTestNetwork(nodes: 4)
+    try network.start()
+    network.run(for: .seconds(3))
+    let (scheme, chain) = (network.cluster.scheme, network.cluster.genesis.digest)
+    #expect(network[0].peers.count == 3)
+    for record in network[0].peers {
+      let member = network.cluster.genesis.members.members.first { $0.id == record.address }
+      #expect(record.subject == member?.key && record.isAuthentic(scheme, network: chain))
+      let moved = PeerRecord(
+        subject: record.subject, address: 0, sequence: record.sequence, signature: record.signature)
+      #expect(!moved.isAuthentic(scheme, network: chain))
+    }
+  }
+
   @Test func `E-N3 latency, loss and partitions can change at any time`() throws {
     let network = try createTestNetwork(nodes: 6)
     // Latency.

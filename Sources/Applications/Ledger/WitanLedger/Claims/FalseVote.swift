@@ -2,7 +2,8 @@ import Witan
 import WitanProofs
 
 /// Evidence that a replica voted for an invalid block: its signed pre-prepare or prepare, and the
-/// invalid part of the block.
+/// invalid part of the block. Its statement that it has proved a request with a false claim counts
+/// as such a vote too.
 ///
 /// Anyone can verify the evidence without a solver: the block has a wrong signature, conflicting
 /// claims, or a claim with a counterexample. An exceeded budget, a solver's answer or a script that
@@ -13,11 +14,18 @@ import WitanProofs
 public struct FalseVote: Equatable, Sendable, CodableAsBytes {
   /// The replica's signed vote.
   public let vote: SignedStatement
-  /// The requests that make the block invalid.
-  public let block: BlockExcerpt
+  public let subject: Subject
   /// The values that refute one of the block's claims. Nil if the block is invalid for a reason
   /// that needs no counterexample, such as a wrong signature.
   public let counterexample: Counterexample?
+
+  /// What the replica has voted for.
+  public enum Subject: Equatable, Sendable {
+    /// The requests that make a block invalid.
+    case block(BlockExcerpt)
+    /// A request of which the replica has said that it has proved it.
+    case request(Request)
+  }
 
   /// Values that refute a claim: see `Claim/isRefuted(by:)`.
   public struct Counterexample: Equatable, Sendable, Canonical {
@@ -28,6 +36,11 @@ public struct FalseVote: Equatable, Sendable, CodableAsBytes {
     public init(to claim: Claim, values: [UInt8]) {
       self.claim = claim.digest
       self.values = values
+    }
+
+    fileprivate init(_ refutation: Refutation) {
+      claim = refutation.claim
+      values = refutation.counterexample
     }
 
     public func encode(to writer: inout ByteWriter) {
@@ -44,11 +57,39 @@ public struct FalseVote: Equatable, Sendable, CodableAsBytes {
   /// Creates evidence without verifying it.
   public init(vote: SignedStatement, block: BlockExcerpt, counterexample: Counterexample? = nil) {
     self.vote = vote
-    self.block = block
+    subject = .block(block)
     self.counterexample = counterexample
   }
 
+  /// Creates evidence against a statement of the kind `.proved`, without verifying it.
+  public init(proved vote: SignedStatement, request: Request, counterexample: Counterexample) {
+    self.vote = vote
+    subject = .request(request)
+    self.counterexample = counterexample
+  }
+
+  /// Both types have the same encoding.
+  public init(_ evidence: FalseEndorsement) {
+    self.init(
+      proved: evidence.statement, request: evidence.request,
+      counterexample: Counterexample(evidence.refutation))
+  }
+
   public var culprit: ReplicaID { vote.signer }
+
+  /// Nil unless the vote is for a block.
+  public var block: BlockExcerpt? { if case .block(let block) = subject { block } else { nil } }
+
+  /// The requests that contain the fault.
+  public var requests: [Request] {
+    switch subject {
+    case .block(let block): block.requests
+    case .request(let request): [request]
+    }
+  }
+
+  /// The time of the offence. The culprit has signed it, so a reporter can't choose it.
+  public var time: Timestamp { block?.header.timestamp ?? vote.statement.provedAt }
 
   /// The reason why evidence is rejected.
   public enum Fault: Error, Hashable, Sendable, CustomStringConvertible {
@@ -86,9 +127,14 @@ public struct FalseVote: Equatable, Sendable, CodableAsBytes {
   /// matter: a correct replica never votes for an invalid block.
   public func verifyVote(key: PublicKey, chain: Digest, scheme: SignatureScheme) throws(Fault) {
     let statement = vote.statement
-    guard Self.vouches(statement.kind) else { throw .noVote(statement.kind) }
-    guard statement.digest == block.header.digest, statement.sequence == block.header.height else {
-      throw .otherBlock
+    switch subject {
+    case .block(let block):
+      guard Self.vouches(statement.kind) else { throw .noVote(statement.kind) }
+      guard statement.digest == block.header.digest, statement.sequence == block.header.height
+      else { throw .otherBlock }
+    case .request(let request):
+      guard statement.kind == .proved else { throw .noVote(statement.kind) }
+      guard statement.digest == request.digest else { throw .otherBlock }
     }
     guard statement.isSigned(vote.signature, by: key, chain: chain, scheme: scheme) else {
       throw .badSignature
@@ -99,10 +145,10 @@ public struct FalseVote: Equatable, Sendable, CodableAsBytes {
   /// are examined, because a fault among them makes the whole block invalid.
   public func verifyBlock(_ examiner: BlockExaminer) throws(Fault) -> BlockFault {
     guard let counterexample else {
-      guard let (fault, _) = examiner.findFormalFault(in: block.requests) else { throw .validBlock }
+      guard let (fault, _) = examiner.findFormalFault(in: requests) else { throw .validBlock }
       return fault
     }
-    guard let claims = try? examiner.claims(of: block.requests).map(\.claim),
+    guard let claims = try? examiner.claims(of: requests).map(\.claim),
       let index = claims.firstIndex(where: { $0.digest == counterexample.claim }),
       claims[index].isRefuted(by: counterexample.values)
     else { throw .validBlock }
@@ -112,7 +158,7 @@ public struct FalseVote: Equatable, Sendable, CodableAsBytes {
   /// The claim in the block that the counterexample is meant to refute. Nil if there is no
   /// counterexample, or the included requests don't contain that claim.
   public func disputedClaim(_ examiner: BlockExaminer) -> Claim? {
-    guard let counterexample, let claims = try? examiner.claims(of: block.requests) else {
+    guard let counterexample, let claims = try? examiner.claims(of: requests) else {
       return nil
     }
     return claims.first { $0.claim.digest == counterexample.claim }?.claim
@@ -123,13 +169,24 @@ public struct FalseVote: Equatable, Sendable, CodableAsBytes {
 
   public func encode(to writer: inout ByteWriter) {
     writer.write(vote)
-    writer.write(block)
-    writer.write(counterexample)
+    switch subject {
+    case .block(let block):
+      writer.write(block)
+      writer.write(counterexample)
+    case .request(let request):
+      writer.write(request)
+      counterexample?.encode(to: &writer)
+    }
   }
 
   public init(from reader: inout ByteReader) throws(Malformed) {
     vote = try SignedStatement(from: &reader)
-    block = try BlockExcerpt(from: &reader)
-    counterexample = try reader.readOptional("counterexample")
+    if vote.statement.kind == .proved {
+      subject = .request(try Request(from: &reader))
+      counterexample = try Counterexample(from: &reader)
+    } else {
+      subject = .block(try BlockExcerpt(from: &reader))
+      counterexample = try reader.readOptional("counterexample")
+    }
   }
 }

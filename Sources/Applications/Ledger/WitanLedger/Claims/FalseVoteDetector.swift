@@ -62,18 +62,12 @@ public struct FalseVoteDetector: Sendable {
     if let (_, indexes) = examiner.findFormalFault(in: block.requests) {
       return RefusedBlock(block: BlockExcerpt(block, at: indexes))
     }
-    // Evaluate at most four counterexamples for a block. The evaluation runs on the replica's
-    // thread, which a faulty leader could otherwise stall by proposing thousands of false claims.
-    var attemptsLeft = 4
     for (index, request) in block.requests.enumerated() {
       let claims = ((try? examiner.claims(of: [request])) ?? []).map(\.claim)
-      for (claim, ruling) in zip(claims, adjudicator.rulings(on: claims))
-      where ruling.isRefuted && attemptsLeft > 0 {
-        attemptsLeft -= 1
-        guard claim.isRefuted(by: ruling.counterexample) else { continue }
+      for (claim, ruling) in zip(claims, adjudicator.rulings(on: claims)) {
+        guard let values = ruling.counterexample else { continue }
         return RefusedBlock(
-          block: BlockExcerpt(block, at: [index]),
-          counterexample: .init(to: claim, values: ruling.counterexample))
+          block: BlockExcerpt(block, at: [index]), counterexample: .init(to: claim, values: values))
       }
     }
     return nil

@@ -51,7 +51,9 @@ extension Draft {
       guard seen.insert(verdict.signer).inserted else { throw .counted }
       guard members.index(of: verdict.signer) != nil else { throw .notMember }
       let validator = try validator(verdict.signer)
-      guard validator.stake >= context.economy.minimumStake else { throw .notMember }
+      guard validator.qualifies(with: validator.stake, under: context.economy) else {
+        throw .notMember
+      }
       guard verdict.isSigned(by: validator.key, in: network) else { throw .badSignature }
     }
   }

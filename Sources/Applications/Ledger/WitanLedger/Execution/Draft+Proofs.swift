@@ -32,7 +32,7 @@ extension Draft {
     }
   }
 
-  /// Slashes a validator that voted for an invalid block.
+  /// Slashes a validator that voted for an invalid block, or said that it had proved a false claim.
   mutating func denounce(
     _ vote: FalseVote, _ events: inout [Ledger.Event], in context: Context
   ) throws(LedgerRefusal) {
@@ -43,14 +43,28 @@ extension Draft {
       _ = try vote.verifyBlock(network.examiner)
     } catch { throw .noOffence }
     let economy = context.economy
+    // Otherwise a validator could have its future offences punished while it has no stake.
+    guard !vote.isEarly(at: context.timestamp) else { throw .early }
     if let claim = vote.disputedClaim(network.examiner) {
       // The quorum that refutes the claim now may have proved it with earlier solvers.
-      let deadline = vote.block.header.timestamp + economy.term + economy.reportDelay
-      guard try record(.theorem(claim.theorem)) == nil, context.timestamp <= deadline else {
+      guard try record(.theorem(claim.theorem)) == nil,
+        !vote.isLate(at: context.timestamp, under: economy)
+      else {
         throw .noOffence
       }
     }
     try report(Offence(vote, under: economy), by: .denounce(vote), &events, in: context)
+  }
+}
+
+extension FalseVote {
+  func isEarly(at now: Timestamp) -> Bool { time > now + Statement.provedAtTolerance }
+
+  /// Whether the time for reporting a false claim is over. A statement counts even if its signer has
+  /// dated it back a little, so that much is added.
+  func isLate(at now: Timestamp, under economy: Economy) -> Bool {
+    let margin = block == nil ? Statement.provedAtTolerance : .zero
+    return counterexample != nil && now > time + economy.term + economy.reportDelay + margin
   }
 }
 

@@ -177,7 +177,7 @@ extension Economy {
   /// The validators that have a right to a seat, weighted by stake.
   fileprivate func members(among validators: [Validator]) -> [Member] {
     // If there are too many, the largest stakes win, then the lowest names.
-    validators.filter { $0.stake >= minimumStake && !$0.isSuspended }
+    validators.filter { $0.qualifies(with: $0.stake, under: self) && !$0.isSuspended }
       .sorted { $0.stake == $1.stake ? $0.id < $1.id : $0.stake > $1.stake }
       .prefix(EpochMembers.limit)
       .map { Member(id: $0.id, key: $0.key, power: VotingPower($0.stake.units)) }

@@ -9,7 +9,7 @@ public struct Offence: Hashable, Sendable {
     case doubleSigning = 2
     /// Omitted a prepared certificate from a view change.
     case omission = 3
-    /// Voted for a block with an invalid claim.
+    /// Voted for a block with an invalid claim, or said that it had proved a false one.
     case falseVote = 4
   }
 
@@ -57,10 +57,10 @@ public struct Offence: Hashable, Sendable {
     }
   }
 
-  /// All votes for invalid blocks of the same term are one offence, because a wrong solver can be
+  /// All false votes of the same term are one offence, because a wrong solver can be
   /// made to repeat its mistake.
   public init(_ vote: FalseVote, under economy: Economy) {
-    let term = vote.block.header.timestamp.rawValue / max(1, Micros(economy.term).rawValue)
+    let term = vote.time.rawValue / max(1, Micros(economy.term).rawValue)
     self.init(.falseVote, by: vote.culprit) { $0.write(term) }
   }
 }
@@ -112,6 +112,7 @@ extension Draft {
     let isOwner = try validator(offence.culprit).owner == context.client
     let earnsBounty = try record(.bounty(offence.digest)) == nil && isInTime && !isOwner
     guard punished == nil || earnsBounty else { throw .punished }
+    let stake = try validator(offence.culprit).stake
     var taken = punished == nil ? try punish(offence, in: context) : 0
     if earnsBounty {
       let rate = economy.penalty(for: offence.kind) * economy.whistleblowerShare
@@ -120,9 +121,23 @@ extension Draft {
       try set(.bounty(offence.digest), .mark(context.height))
       taken = try taken.plus(bounty)
     }
+    if offence.kind == .falseVote {
+      try recordFalseVote(of: offence.culprit, isNew: punished == nil, had: stake, in: context)
+    }
     // Offences of a validator without stake must not buy records.
     if taken < economy.fees.record { try charge(records: 1, in: context) }
     events.append(.slashed(validator: offence.culprit, offence: offence.kind, amount: taken))
+  }
+
+  /// Counts a false vote in the culprit's accuracy, and notes what it has lost of its former `stake`.
+  private mutating func recordFalseVote(
+    of id: ReplicaID, isNew: Bool, had stake: Amount, in context: Context
+  ) throws(LedgerRefusal) {
+    var validator = try validator(id)
+    if isNew { validator.accuracy.record(isCorrect: false, window: context.economy.accuracyWindow) }
+    validator.lostByFalseVotes = validator.lostByFalseVotes.tallied(
+      with: try stake.minus(validator.stake))
+    try set(.validator(id), .validator(validator))
   }
 
   /// Takes the penalty for an offence, and returns it.

@@ -54,8 +54,11 @@ extension Draft {
       validator.isSuspended = false
     }
     try set(.validator(id), .validator(validator))
-    let minimum = context.economy.minimumStake
-    if before < minimum, validator.stake >= minimum { try enroll(id) }
+    if !validator.qualifies(with: before, under: context.economy),
+      validator.qualifies(with: validator.stake, under: context.economy)
+    {
+      try enroll(id)
+    }
     try outdateChoice()
   }
 
@@ -89,7 +92,7 @@ extension Draft {
     guard !due.isEmpty, VotingPower(left.units) >= power else { throw .notDue }
     try set(.validator(id), .validator(validator))
     for part in due { try pay(part.amount, to: validator.owner) }
-    guard left < context.economy.minimumStake else { return }
+    guard !validator.qualifies(with: left, under: context.economy) else { return }
     var roster = try roster()
     roster.removeAll { $0 == id }
     try set(.roster, .roster(roster))

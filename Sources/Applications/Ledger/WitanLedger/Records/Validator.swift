@@ -39,7 +39,9 @@ public struct Validator: Equatable, Sendable, Canonical {
   public var earned: Amount = 0
   /// Total stake slashed.
   public var slashed: Amount = 0
-  /// The share of recent verdicts that matched the quorum's.
+  /// The stake that penalties for false votes have taken.
+  var lostByFalseVotes: Amount = 0
+  /// The share of recent verdicts that matched the quorum's. A false vote counts as one that didn't.
   public var accuracy = Accuracy()
   /// Whether it was absent or removed. It keeps its stake, but gets no seat.
   public var isSuspended = false
@@ -57,6 +59,12 @@ public struct Validator: Equatable, Sendable, Canonical {
     self.owner = owner
   }
 
+  /// Whether this much stake entitles the validator to a seat. What it has lost by false votes still
+  /// counts, because an attacker who knows a bug of its solver could otherwise unseat it.
+  func qualifies(with stake: Amount, under economy: Economy) -> Bool {
+    stake > 0 && stake.tallied(with: lostByFalseVotes) >= economy.minimumStake
+  }
+
   public func encode(to writer: inout ByteWriter) {
     writer.write(id)
     writer.write(key)
@@ -65,6 +73,7 @@ public struct Validator: Equatable, Sendable, Canonical {
     writer.write(leaving)
     writer.write(earned)
     writer.write(slashed)
+    writer.write(lostByFalseVotes)
     writer.write(accuracy)
     writer.write(isSuspended)
     writer.write(isRemoved)
@@ -79,6 +88,7 @@ public struct Validator: Equatable, Sendable, Canonical {
     leaving = try reader.readArray("leaving stakes", limit: Self.leavingLimit, minimumSize: 9)
     earned = try Amount(from: &reader)
     slashed = try Amount(from: &reader)
+    lostByFalseVotes = try Amount(from: &reader)
     accuracy = try Accuracy(from: &reader)
     isSuspended = try reader.readFlag("suspension")
     isRemoved = try reader.readFlag("removal")

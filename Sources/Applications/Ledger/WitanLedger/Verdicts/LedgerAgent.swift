@@ -30,6 +30,22 @@ public struct LedgerAgent: Sendable {
     waiting.append((operation, time, .seconds(2), time + .hours(1)))
   }
 
+  /// Adds the report of a false vote, unless one of the same offence is waiting. A culprit can cause
+  /// any number of these, so reports that the ledger would refuse must not take that place.
+  public mutating func report(
+    _ vote: FalseVote, to ledger: Ledger, at now: Timestamp, after delay: Duration = .zero
+  ) {
+    let operation = LedgerOperation.denounce(vote)
+    let offence = Offence(vote, under: ledger.economy)
+    let limit = ledger.network?.genesis.parameters.requestByteLimit ?? .max
+    guard !vote.isEarly(at: now), !vote.isLate(at: now, under: ledger.economy),
+      !waiting.contains(where: {
+        $0.operation.falseVote.map { Offence($0, under: ledger.economy) } == offence
+      }), Request.footprint(of: [operation.encoded]) <= limit
+    else { return }
+    add(operation, at: now + delay)
+  }
+
   /// The operations of the validator's next request; none if nothing is due. A report travels
   /// alone, since another one may come first, and a refusal rolls back the whole request.
   public mutating func nextRequest(

@@ -161,7 +161,7 @@ bool witan_monitor_wait_until(witan_monitor *monitor, uint64_t microseconds);
 
 // MARK: Processes
 
-extern const int WITAN_SIGCHLD, WITAN_SIGKILL, WITAN_SIGTERM, WITAN_SIGXCPU;
+extern const int WITAN_SIGCHLD, WITAN_SIGKILL, WITAN_SIGPROF, WITAN_SIGTERM, WITAN_SIGXCPU;
 const char *witan_executable(void);
 const char *_Nullable witan_getenv(const char *name);
 _Noreturn void witan_exit(int code);
@@ -210,6 +210,8 @@ void witan_confine(unsigned long address_bytes);
 bool witan_can_filter_calls(void);
 /// The process gets SIGXCPU after this much more processor time.
 void witan_limit_processor(unsigned long seconds);
+/// The process gets SIGPROF after this much more processor time. Zero cancels that.
+void witan_set_processor_timer(unsigned long microseconds);
 /// Returns another descriptor for the standard input, and discards all that libraries print.
 int witan_take_standard_input(void);
 

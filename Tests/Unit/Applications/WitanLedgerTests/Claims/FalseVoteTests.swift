@@ -116,7 +116,7 @@ struct FalseVoteTests {
     let refuted = try block(of: [[good, good], [good], [good, bad], [good]])
     var detector = FalseVoteDetector()
     _ = detector.record(vote(.prepare, for: refuted, by: 1).vote)
-    #expect(detector.refuse(refuted, examiner, asking: Judge()).map(\.block.indexes) == [[2]])
+    #expect(detector.refuse(refuted, examiner, asking: Judge()).map(\.block?.indexes) == [[2]])
     let coin = Spend(owner: authority.signer(9).publicKey, thing: SHA256.hash([1]))
     let conflicting = try block(of: [[good], [good]], spends: [coin])
     #expect(examiner.findFormalFault(in: conflicting.requests)?.indexes == [0, 1])

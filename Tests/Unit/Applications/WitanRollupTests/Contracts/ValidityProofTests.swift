@@ -146,6 +146,19 @@ struct ValidityProofTests {
     #expect(throws: Prover.Refusal.notNextBlock) { try prover.handle(.addTx(0, first)) }
   }
 
+  @Test mutating func `D20 the coordinator asks once for the proof of each block`() throws {
+    var coordinator = ProofCoordinator()
+    func calls() -> [Prover.Call] {
+      (0..<4).compactMap { _ in coordinator.nextProverCall(for: 0, of: chain, at: 0) }
+    }
+    try publish()
+    try publish()
+    #expect(calls() == [.startEpoch(0)] + chain.unproven.map { .addTx(0, $0) })
+    #expect(calls() == [])
+    try publish()
+    #expect(calls().first == .addTx(0, chain.unproven[2]))
+  }
+
   @Test mutating func `a saved chain continues after its last verified block`() throws {
     try verify(publish())
     try publish()

@@ -18,8 +18,13 @@ struct EndorsementTests {
     return (cluster, try #require(request))
   }
 
-  private func proof(of request: Request, by index: Int, in cluster: ManualCluster) -> Message {
-    .proved(cluster[index].sign(.proved, view: 0, sequence: 0, digest: request.digest))
+  private func proof(
+    of request: Request, by index: Int, in cluster: ManualCluster, age: Duration = .zero
+  ) -> Message {
+    let statement = Statement.proved(request.digest, in: 0, at: cluster.moment.timeOfDay - age)
+    return .proved(
+      statement.signed(
+        by: ReplicaID(UInt32(index)), with: cluster.signer(index), chain: cluster.chain))
   }
 
   private func hasVoted(_ node: ManualCluster.Node) -> Bool {
@@ -54,7 +59,7 @@ struct EndorsementTests {
   @Test(
     arguments: [
       (.undecided(.overBudget), true), (.refuted("x = 1"), false),
-      (.rejected(.unavailable("no Z3")), false),
+      (.rejected(.unavailable("no Z3")), true),
     ] as [(Ruling.Outcome, Bool)])
   func `P28 only a whole quorum replaces a solver's answer, and only an open one`(
     outcome: Ruling.Outcome, votes: Bool
@@ -68,6 +73,54 @@ struct EndorsementTests {
     #expect(!hasVoted(cluster.nodes[1]))
     cluster.send(proof(of: request, by: 3, in: cluster), to: 1, from: 0)
     #expect(hasVoted(cluster.nodes[1]) == votes)
+  }
+
+  @Test func `a block is validated twice at most, however many statements it waits for`() throws {
+    var (cluster, _) = try cluster(weak: [1], faulty: [0, 2, 3])
+    let requests = (UInt64(1)...20).map { cluster.request(1, by: $0, .solve($0, taking: 0)) }
+    var validations = 0
+    func send(_ message: Message) {
+      cluster.send(message, to: 1, from: 0)
+      validations += cluster.nodes[1].latest.count {
+        if case .ask(.validate) = $0 { true } else { false }
+      }
+    }
+    send(.prePrepare(cluster.seal(.prePrepare, cluster.block(1, requests), at: 1, by: 0)))
+    for request in requests {
+      #expect(!hasVoted(cluster.nodes[1]))
+      for index in [0, 2, 3] { send(proof(of: request, by: index, in: cluster)) }
+    }
+    #expect(hasVoted(cluster.nodes[1]) && validations == 2)
+  }
+
+  @Test(arguments: [(0, true), (590, true), (610, false), (-610, false)])
+  func `a leader counts a statement only if its time is near the present`(
+    age: Int, isProposed: Bool
+  ) throws {
+    var (cluster, request) = try cluster(weak: [], faulty: [1, 2, 3])
+    cluster.clockOffset = .hours(1)
+    try cluster.submit(request, to: [0])
+    cluster.send(proof(of: request, by: 1, in: cluster), to: 0)
+    // An older statement, which a faulty member relays, must not replace that one.
+    cluster.send(proof(of: request, by: 1, in: cluster, age: .hours(1)), to: 0, from: 2)
+    cluster.send(proof(of: request, by: 2, in: cluster, age: .seconds(age)), to: 0)
+    #expect(cluster.nodes[0].sent.contains { $0.kind == .prePrepare } == isProposed)
+  }
+
+  @Test(arguments: [0, 1, 2]) func `a false statement is reported once, whenever it arrives`(
+    time: Int
+  ) throws {
+    var (cluster, _) = try cluster(weak: [], faulty: [3])
+    let request = cluster.request(1, .refutable)
+    let lie = proof(of: request, by: 3, in: cluster)
+    if time != 1 { cluster.send(lie, to: 1) }
+    try cluster.submit(request)
+    if time != 0 { cluster.send(lie, to: 1) }
+    cluster.send(proof(of: cluster.request(2, .refutable), by: 2, in: cluster), to: 1)
+    let reported = cluster.nodes[1].reports.compactMap {
+      if case .falseEndorsement(let evidence) = $0 { evidence.culprit } else { nil }
+    }
+    #expect(reported == [3] && cluster.nodes[1].host.falseEndorsements.map(\.request) == [request])
   }
 
   @Test func `a replica follows a decided block for which it couldn't vote`() throws {

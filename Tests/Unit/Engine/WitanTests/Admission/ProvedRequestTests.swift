@@ -34,7 +34,7 @@ struct ProvedRequestTests {
   }
 
   @Test(arguments: [[1, 2, 3], [0, 1, 2, 3]])
-  func `proofs count if they arrive before their request, but never instead of one's own`(
+  func `proofs count if they arrive before their request, and need no proof of one's own`(
     receivers: [Int]
   )
     throws
@@ -44,9 +44,9 @@ struct ProvedRequestTests {
     let claim = try cluster.submit(cluster.request(1), to: receivers)
     for index in 1...3 { cluster.handle(.response(.proved(claim.digest)), at: index) }
     cluster.run()
+    #expect(cluster.sent(.prePrepare, by: 0).isEmpty == !receivers.contains(0))
     try cluster.submit(claim, to: [0])
-    #expect(cluster.sent(.prePrepare, by: 0).isEmpty)
-    cluster.handle(.response(.proved(claim.digest)), at: 0)
+    cluster.handle(.response(.endorsed(claim.digest)), at: 0)
     #expect(cluster.sent(.prePrepare, by: 0).count == 1)
   }
 }

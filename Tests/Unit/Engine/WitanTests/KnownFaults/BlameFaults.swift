@@ -214,7 +214,7 @@ struct BlameFaults {
     let cluster = try ManualCluster()
     let poison = cluster.request(1, by: 3, .impossible)
     let good = cluster.request(1)
-    guard case .declined(poison.digest, _, _)? = host.respond(to: .offer(poison)) else {
+    guard case .declined(poison.digest, _, _, _)? = host.respond(to: .offer(poison)) else {
       Issue.record("the poison wasn't declined")
       return
     }

@@ -80,7 +80,6 @@ extension Notation {
     case .validated(_, .valid)?: rest += ": valid"
     case .validated(_, .invalid(let reason))?: rest += ": invalid, \(reason)"
     case .damaged?: rest += ": damaged"
-    case .undecided?: rest += ": undecided"
     case .admitted?, .proved?, .endorsed?, .executed?, .answered?: break
     case nil:
       switch question {
@@ -140,7 +139,7 @@ extension Notation {
     case .enteredEpoch(let epoch, let members):
       return ("enters", "e\(epoch) of \(self.members(members))")
     case .split(let split): return ("reports", "\(split)")
-    case .outdated, .migrating, .failedMigration, .failedAlarm, .brokenInvariant:
+    case .falseEndorsement, .outdated, .migrating, .failedMigration, .failedAlarm, .brokenInvariant:
       return ("reports", "\(report)")
     case .impossibleMembers(let sequence, let fault):
       return ("refuses", "the members named after n\(sequence): \(fault)")

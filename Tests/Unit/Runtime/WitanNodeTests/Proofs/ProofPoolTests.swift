@@ -120,22 +120,35 @@ struct ProofPoolTests {
     #expect(pool(saying: [greedy]).rulings(on: claims) == [greedy, greedy])
   }
 
-  @Test func `the time limit also applies within a step of the solver`() throws {
+  @Test(arguments: [false, true])
+  func `the time limit also applies within a step of the solver`(isShort: Bool) throws {
     var script = "(declare-const a0 Int)(assert (= a0 99))"
     for step in 1...40 {
       let last = "a\(step - 1)"
       script += "(declare-const a\(step) Int)(assert (= a\(step) (* \(last) \(last))))"
     }
-    let endless = try claim(0, script, budget: 1_000)
+    // The whole time limit of the larger budget is longer than this test's patience.
+    let endless = try claim(0, script, budget: isShort ? 1_000_000_000 : 1_000)
     let results = ConditionLock<[Ruling]?>(nil)
     let pool = try pool(lanes: 1)
-    pool.judge([endless], isOffer: true) { rulings in results.enter { $0 = rulings.map(\.ruling) } }
+    pool.judge([endless], isShort: isShort) { rulings in
+      results.enter { $0 = rulings.map(\.ruling) }
+    }
     let rulings = results.wait { $0 }
     #expect(rulings.map(\.isReproducible) == [false], "\(rulings)")
-    let seconds = [true, false].map {
-      ProofWorker.Limit.processorSeconds(for: endless, isOffer: $0)
+    #expect(!isShort || rulings[0].outcome == .rejected(.timedOut))
+    #expect(try pool.rulings(on: [claim(1)])[0].isProved)
+  }
+
+  @Test(.urgent) func `a claim whose worker is frozen is judged by another`() async throws {
+    let pool = try pool(lanes: 1)
+    let asked = [try claim(1)]
+    #expect(pool.rulings(on: asked)[0].isProved)
+    for worker in pool.workers { kill(worker, SIGSTOP) }
+    let rulings: [Ruling] = await withCheckedContinuation { results in
+      pool.judge(asked) { results.resume(returning: $0.map(\.ruling)) }
     }
-    #expect(4 * seconds[0] == seconds[1], "what others propose has time enough")
+    withExtendedLifetime(pool) { #expect(rulings.map(\.outcome) == [.proved]) }
   }
 
   @Test(.urgent) func `claims are rejected if no worker can be started`() async throws {
@@ -148,9 +161,9 @@ struct ProofPoolTests {
     let silent = ProofPool(.processes(executable: "/bin/sleep", arguments: ["600"]), lanes: 1)
     let asked = [try claim(1)]
     let rulings: [Ruling] = await withCheckedContinuation { results in
-      silent.judge(asked, isOffer: true) { results.resume(returning: $0.map(\.ruling)) }
+      silent.judge(asked) { results.resume(returning: $0.map(\.ruling)) }
     }
-    #expect(rulings.map(\.outcome) == [.rejected(.timedOut)])
+    #expect(rulings.map(\.outcome) == [.rejected(.unavailable("the solver has stalled"))])
     // A released pool aborts its current claims.
     withExtendedLifetime(silent) {}
   }
@@ -163,7 +176,7 @@ struct ProofPoolTests {
     let pool = ProofPool(.processes(executable: "/bin/sh", arguments: ["-c", starved]), lanes: 1)
     let asked = [try Claim("small", script: Array("(assert false)".utf8), budget: 1_000)]
     let rulings: [Ruling] = await withCheckedContinuation { results in
-      pool.judge(asked, isOffer: true) { results.resume(returning: $0.map(\.ruling)) }
+      pool.judge(asked) { results.resume(returning: $0.map(\.ruling)) }
     }
     withExtendedLifetime(pool) { #expect(rulings.map(\.outcome) == [.proved]) }
   }

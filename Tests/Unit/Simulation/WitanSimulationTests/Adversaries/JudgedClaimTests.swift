@@ -58,8 +58,10 @@ struct JudgedClaimTests {
     var blamed = 0
     // Z3 checks the first few; the simulated adjudicator gives the same rulings.
     for seed in UInt64(1)...12 {
-      let scenario = scenario(
+      var scenario = scenario(
         seed <= 2 ? .real : .simulated, attackers: [("invalid-blocks", [0])], seed: seed)
+      // The reports need blocks too.
+      if seed > 2 { scenario.blocks = 12 }
       var run = try Run(scenario)
       let outcome = run.complete(
         scenario,
@@ -96,6 +98,19 @@ struct JudgedClaimTests {
       if try #require(try run.bestLedger?.validator(1)).slashed > 0 { slashed.insert(1) }
     }
     #expect(slashed == [1])
+  }
+
+  @Test(arguments: [ClaimJudge.real, .simulated])
+  func `a member that always says proved is named and slashed`(_ judge: ClaimJudge) throws {
+    var scenario = scenario(judge, attackers: [("always-proved", [3])])
+    scenario.blocks = 30
+    var run = try Run(scenario)
+    #expect(run.complete(scenario).isComplete)
+    #expect(run.violations.map(\.description) == [])
+    let evidence = try #require(run.oracle.accountability.falseEndorsements.first)
+    #expect(evidence.encoded == FalseVote(evidence).encoded)
+    let validators = try #require(run.bestLedger).validators()
+    #expect(validators.filter { $0.slashed > 0 }.map(\.id) == [3])
   }
 
   @Test func `a fault that all solvers share costs no stake`() throws {
