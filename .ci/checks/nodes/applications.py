@@ -72,6 +72,23 @@ class Ledger(unittest.TestCase):
         (net.folder / "evidence").write_text(net.call("r1", "node_getEvidence")[0]["proof"])
         self.assertIn("already punished", net.run("ledger report evidence", code=2))
 
+    def test_a_false_proof(self):
+        """P34, P36: the log, the evidence and the alerts name a member that says "proved" without solving."""
+        net = Cluster(self, "--application ledger --adversary always-proved", 4)
+        (net.folder / "seven.smt2").write_text("(declare-const x Int)(assert (< 6 x 8))")
+        net.rows("ledger prove --unchecked seven.smt2", code=1)
+        fault = "said that it had proved the false claim 'seven.smt2': its assertions can all hold: x = 7"
+        for node in "r0", "r1", "r2":
+            firing = lambda: {alert["name"]: alert["problem"] for alert in net.call(node, "node_getAlerts") if alert["firing"]}
+            wait_for(lambda: {"new_evidence", "low_accuracy"} <= firing().keys())
+            self.assertEqual(firing()["new_evidence"], f"r3 {fault}")
+            self.assertIn(f"r3 {fault}", (net.folder / f"net/{node}/log").read_text())
+            [evidence] = net.call(node, "node_getEvidence")
+            self.assertEqual((evidence["replica"], evidence["fault"]), (3, fault))
+        self.assertEqual([each["stake"] // TOKEN for each in net.run("ledger show")["validators"]], [10_000] * 3 + [9_500])
+        (net.folder / "evidence").write_text(evidence["proof"])
+        self.assertIn("already punished", net.run("ledger report evidence", code=2))
+
     def test_staking_makes_a_member(self):
         net = Cluster(self, "--application ledger --term 10s", 4)
         for name in "ada", "node":

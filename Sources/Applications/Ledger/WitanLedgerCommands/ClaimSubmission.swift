@@ -13,20 +13,29 @@ struct ClaimSubmission {
   private struct Options: Sendable {
     var paths: [String] = []
     var isUnchecked = false
+    var budget: UInt32?
+    var search = ClaimSearch()
   }
 
   static let command: Command = .client(
     "prove", "have a network check claims, and pay its validators",
     discussion: [
       "The key needs tokens; with --cluster it is by default the owner's. Nothing is paid for a claim that fails on this machine, or that this key has sent before. After an interruption, run it again.",
+      "It first searches for the assertions that each proof needs, and sends only those. If that fails, it sends the whole claim.",
       "For each block of claims it writes a receipt, such as block-5.receipt, which witan client verify checks. Exits with 1 unless all claims are proved.",
     ],
     options: Options(),
     parameters: [
       .operands(\.paths, .file, atLeastOne: true, "SMT-LIB files with claims"),
+      .option(
+        "budget", \.budget, .integer(1...UInt32.max),
+        "the members' resource limit for claims that don't set their own, which determines the deposit; default: \(Claim.defaultBudget)"
+      ),
+      .option("search-time", \.search.time, .duration(), ClaimSearch.timeHelp),
+      .option("search-with", \.search.program, .text("COMMAND"), ClaimSearch.programHelp),
       .flag(
         "unchecked", \.isUnchecked,
-        "don't check the claims on this machine first; a claim that the members refuse loses its deposit"
+        "don't search or check on this machine first; a claim that the members refuse loses its deposit"
       ),
     ],
     examples: [
@@ -36,7 +45,7 @@ struct ClaimSubmission {
   ) { own, options, output in
     try options.expect(LedgerApplication.self)
     var submission = try ClaimSubmission(options, output)
-    try submission.add(own.paths, checking: !own.isUnchecked)
+    try submission.add(own)
     do {
       try submission.send()
       try submission.awaitSettlement()
@@ -97,17 +106,21 @@ struct ClaimSubmission {
 
   // MARK: Checking
 
-  private mutating func add(_ paths: [String], checking: Bool) throws {
-    let trial = ClaimTrial(under: parameters, by: signer, chain: client.genesis.digest)
+  private mutating func add(_ own: Options) throws {
+    let trial = try ClaimTrial(
+      under: parameters, budget: own.budget, by: signer, chain: client.genesis.digest)
+    let findings = try trial.results(
+      of: own.paths, judgingAfter: own.isUnchecked ? nil : own.search, output)
     var names: [Digest: String] = [:]
-    for (name, result) in try trial.results(of: paths, judging: checking, output) {
+    for (name, result) in findings {
       switch result {
       case .failure(let objection): unfit.append((name, objection))
       case .success(let signed):
-        if let first = names[signed.claim.digest] {
+        let theorem = signed.claim.theorem
+        if let first = names[theorem] {
           output.note("\(name.quotedPath) is the same claim as \(first.quotedPath)")
         } else {
-          names[signed.claim.digest] = name
+          names[theorem] = name
           entries.append(Entry(name: name, signed: signed))
         }
       }

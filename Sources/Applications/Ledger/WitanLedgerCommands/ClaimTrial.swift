@@ -9,8 +9,12 @@ import WitanText
 struct ClaimTrial {
   typealias Objection = ClaimSubmission.Objection
   typealias Finding = (name: String, result: Result<SignedClaim, Objection>)
+  private typealias Candidate = (name: String, claim: Result<Claim, Objection>)
 
   private let parameters: Parameters
+  /// The budget of claims that don't set their own.
+  private let budget: UInt32
+  private let highestBudget: UInt32
   private let author: Signer
   private let chain: Digest
   private let pool = ProofPool(lanes: nil)
@@ -18,66 +22,83 @@ struct ClaimTrial {
   /// The number of claims that are judged between two updates of the progress bar.
   private static let step = 32
 
-  init(under parameters: Parameters, by author: Signer, chain: Digest) {
+  init(under parameters: Parameters, budget: UInt32?, by author: Signer, chain: Digest) throws {
+    highestBudget = min(parameters.claimBudget, UInt32(clamping: ProofRules().blockBudget))
+    self.budget = budget ?? min(Claim.defaultBudget, parameters.claimBudget)
     self.parameters = parameters
     self.author = author
     self.chain = chain
+    guard self.budget <= highestBudget else {
+      throw Diagnostic(
+        "--budget exceeds the network's claim-budget", remedy: "give at most \(highestBudget)")
+    }
   }
 
-  /// Each claim in the files, signed or with the reason for not sending it.
-  func results(of paths: [String], judging: Bool, _ output: Output) throws -> [Finding] {
-    var findings = try paths.flatMap(read)
-    guard judging else { return findings }
-    let claims = findings.indices.compactMap { index in
-      (try? findings[index].result.get()).map { (index: index, claim: $0.claim) }
-    }
-    let progress = output.progress("checking claims")
-    for start in stride(from: 0, to: claims.count, by: Self.step) {
-      progress.update(start, of: claims.count)
-      let part = claims[start...].prefix(Self.step)
-      for ((index, claim), measured) in zip(part, pool.measuredRulings(on: part.map(\.claim))) {
-        if !measured.ruling.isProved {
-          findings[index].result = .failure(Objection(measured.ruling.outcome))
-        } else if !measured.wasQuick(for: claim) {
-          let reason =
-            "it takes \(measured.wallTime), which is more than nodes allow for its budget"
-          findings[index].result = .failure(Objection(reason: reason))
-        }
+  /// Each claim in the files, signed or with the reason for not sending it. Without a search, the
+  /// claims aren't judged either.
+  func results(
+    of paths: [String], judgingAfter search: ClaimSearch?, _ output: Output
+  ) throws -> [Finding] {
+    var candidates = try paths.flatMap(read)
+    if let search {
+      let places = candidates.indices.filter { (try? candidates[$0].claim.get()) != nil }
+      let claims = candidates.compactMap { try? $0.claim.get() }
+      let smaller = try search.reductions(of: claims, output)
+      let progress = output.progress("checking claims")
+      for start in stride(from: 0, to: claims.count, by: Self.step) {
+        progress.update(start, of: claims.count)
+        let part = start..<min(start + Self.step, claims.count)
+        let results = judge(Array(claims[part]), orSmaller: Array(smaller[part]))
+        for (place, result) in zip(places[part], results) { candidates[place].claim = result }
       }
     }
-    return findings
+    return candidates.map { ($0.name, $0.claim.flatMap(signed)) }
   }
 
-  private func read(_ path: String) throws -> [Finding] {
+  /// Prefers the smaller claim, unless the judge can't prove it.
+  private func judge(_ claims: [Claim], orSmaller smaller: [Claim?]) -> [Result<Claim, Objection>] {
+    var chosen = zip(smaller, claims).map { $0 ?? $1 }
+    var rulings = pool.rulings(on: chosen)
+    let failed = claims.indices.filter { smaller[$0] != nil && !rulings[$0].isProved }
+    for (index, ruling) in zip(failed, pool.rulings(on: failed.map { claims[$0] })) {
+      chosen[index] = claims[index]
+      rulings[index] = ruling
+    }
+    return zip(chosen, rulings).map { $1.isProved ? .success($0) : .failure(Objection($1.outcome)) }
+  }
+
+  private func read(_ path: String) throws -> [Candidate] {
     let claims: [Result<GivenClaim, GivenClaim.Unreadable>]
     do {
-      claims = try GivenClaim.read(path, budget: min(Claim.defaultBudget, parameters.claimBudget))
+      claims = try GivenClaim.read(path, budget: budget)
     } catch let error as Diagnostic {
       return [(path, .failure(Objection(reason: error.problem)))]
     }
-    return try claims.map { claim -> Finding in
+    return try claims.map { claim -> Candidate in
       switch claim {
-      case .success(let given): (given.name, try signed(given))
+      case .success(let given): (given.name, try completed(given))
       case .failure(let error): (error.name, .failure(Objection(reason: error.fault)))
       }
     }
   }
 
-  private func signed(_ given: GivenClaim) throws -> Result<SignedClaim, Objection> {
-    let budget = min(UInt64(parameters.claimBudget), ProofRules().blockBudget)
-    guard given.file.claim.budget <= budget else {
+  private func completed(_ given: GivenClaim) throws -> Result<Claim, Objection> {
+    guard given.file.claim.budget <= highestBudget else {
       return .failure(
-        Objection(reason: "its budget exceeds the network's claim-budget of \(budget)"))
+        Objection(reason: "its budget exceeds the network's claim-budget of \(highestBudget)"))
     }
     switch try given.completed(by: pool) {
     case .ruling(let ruling): return .failure(Objection(ruling.outcome))
-    case .claim(let claim):
-      let signed = SignedClaim(claim, author: author, chain: chain)
-      let size = Request.footprint(of: [LedgerOperation.prove(signed).encoded])
-      let limit = parameters.requestByteLimit
-      guard size > limit else { return .success(signed) }
-      let reason = "it needs \(size) bytes, and the network's request-byte-limit is \(limit)"
-      return .failure(Objection(reason: reason))
+    case .claim(let claim): return .success(claim)
     }
+  }
+
+  private func signed(_ claim: Claim) -> Result<SignedClaim, Objection> {
+    let signed = SignedClaim(claim, author: author, chain: chain)
+    let size = Request.footprint(of: [LedgerOperation.prove(signed).encoded])
+    let limit = parameters.requestByteLimit
+    guard size > limit else { return .success(signed) }
+    let reason = "it needs \(size) bytes, and the network's request-byte-limit is \(limit)"
+    return .failure(Objection(reason: reason))
   }
 }

@@ -10,6 +10,7 @@ extension LedgerCommand {
     var claim: String?
     var member: String?
     var others: [String] = []
+    var search = ClaimSearch()
   }
 
   static let attribute: Command = .client(
@@ -23,6 +24,8 @@ extension LedgerCommand {
       .operand(\.claim, .file, isRequired: true, "a claim that witan ledger prove has proved"),
       .option("member", \.member, .file, "the key file of the member that signs"),
       .repeatable("other", \.others, .text("KEY"), "another member of the ring; give 2 to 99"),
+      .option("search-time", \.search.time, .duration(), ClaimSearch.timeHelp),
+      .option("search-with", \.search.program, .text("COMMAND"), ClaimSearch.programHelp),
     ],
     examples: [
       Example(
@@ -42,13 +45,17 @@ extension LedgerCommand {
       throw Diagnostic(
         "it has \(claims.count) claims", remedy: "give a file with one", in: options.claim ?? "")
     }
-    let theorem = claims[0].file.claim.theorem
     let secret = try ClientOptions(key: options.member).secret()
     let others = try options.others.map { try PublicKey(argument: $0, of: "--other") }
     let keys = Set(others + [secret.publicKey]).sorted()
     let ring = LedgerOperation.ringDigest(keys)
     let network = try given.signing()
     let client = try network.client(of: Ledger.Rules.self)
+    // Unless the whole claim is a theorem, `prove` has sent only the assertions that it needs.
+    let whole = claims[0].file.claim
+    let isWhole = try network.wait { try await client[.theorem(whole.theorem)] } != nil
+    let sent = isWhole ? nil : try options.search.reductions(of: [whole], output)[0]
+    let theorem = (sent ?? whole).theorem
     let message = LedgerOperation.attribution(
       theorem: theorem, ring: ring, chain: client.genesis.digest)
     guard let signature = RingSignature(message, by: secret, in: keys, scope: ring) else {

@@ -87,8 +87,12 @@ package enum LedgerCommand {
   ) { options, client, _ in
     let bytes = try TextFile.readBytes(options.subject ?? "", limit: 1 << 24)
     let text = String(decoding: bytes, as: UTF8.self).filter { !$0.isWhitespace }
-    guard let evidence = try? Evidence(decoding: Hex.decode(text.trimmingPrefix("0x")) ?? bytes)
-    else {
+    let encoded = Hex.decode(text.trimmingPrefix("0x")) ?? bytes
+    if let vote = try? FalseVote(decoding: encoded) {
+      try await client.submit(.denounce(vote))
+      return try await client.facts(of: vote.culprit)
+    }
+    guard let evidence = try? Evidence(decoding: encoded) else {
       throw Diagnostic(
         "it isn't evidence", remedy: "give a proof from node_getEvidence", in: options.subject ?? ""
       )

@@ -26,8 +26,10 @@ public struct Script: Sendable {
 
     let kind: Kind
     let text: String
-    /// The line of the original script from which this command was generated.
+    /// The line and the byte offset in the original script of the command from which this one was
+    /// generated.
     let line: Int
+    let start: Int
   }
 
   /// A function or constant.

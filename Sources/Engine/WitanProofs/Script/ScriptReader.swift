@@ -106,7 +106,7 @@ struct ScriptReader {
   }
 
   mutating func emit(_ kind: Script.Command.Kind, _ text: String) {
-    script.commands.append(Script.Command(kind: kind, text: text, line: line))
+    script.commands.append(Script.Command(kind: kind, text: text, line: line, start: counted))
   }
 
   private mutating func command(_ word: ScriptToken) throws(ScriptRefusal) {
@@ -274,7 +274,8 @@ struct ScriptReader {
       for equation in group.reversed() {
         use(equation.body)
         let axiom = Script.Command(
-          kind: .assertion, text: "(assert \(equation.axiom))", line: command.line)
+          kind: .assertion, text: "(assert \(equation.axiom))", line: command.line,
+          start: command.start)
         script.commands.insert(axiom, at: index + 1)
         if !equation.variables.isEmpty { script.hasQuantifiers = true }
       }

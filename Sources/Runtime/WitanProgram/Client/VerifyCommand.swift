@@ -162,7 +162,8 @@ struct VerifyCommand: Sendable {
     return Content(facts: facts, claims: claims, isRefusal: !hasSucceeded)
   }
 
-  /// Prints whether the statement of each claim in the files is among the proved ones.
+  /// Prints whether each claim in the files follows from a proved one: it has the same statement, or
+  /// contains assertions that contradict each other.
   private static func report(
     claimsOf paths: [String], among proved: [Claim], _ output: Output
   ) throws -> Bool {
@@ -170,8 +171,14 @@ struct VerifyCommand: Sendable {
     let findings = Dictionary(proved.map { ($0.theorem, $0.expectation.finding) }) { first, _ in
       first
     }
+    let contradictions = proved.compactMap(ClaimContent.init)
+    func finding(on claim: Claim) -> String? {
+      if let finding = findings[claim.theorem] { return finding }
+      guard let content = ClaimContent(claim) else { return nil }
+      return contradictions.contains { $0.isPart(of: content) } ? claim.expectation.finding : nil
+    }
     let claims = try paths.flatMap { try GivenClaim.readValid($0, budget: Claim.defaultBudget) }
-      .map { (name: $0.name, finding: findings[$0.file.claim.theorem]) }
+      .map { (name: $0.name, finding: finding(on: $0.file.claim)) }
     output.line()
     output.show(
       claims.map { name, finding -> [Fact] in

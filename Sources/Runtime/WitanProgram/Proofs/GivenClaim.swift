@@ -27,14 +27,26 @@ package struct GivenClaim: Sendable {
     return try parts.enumerated().map { index, part in
       let name = parts.count > 1 ? "\(name)#\(index + 1)" : name
       do throws(ClaimFile.Fault) {
-        // A renamed file is the same claim.
-        let file = try ClaimFile(part, title: "claim", budget: budget)
+        let file = try ClaimFile(part, title: title(of: part, named: name), budget: budget)
         return .success(GivenClaim(name: name, file: try file.expecting(expected)))
       } catch {
         if case .script = error { return .failure(Unreadable(name: name, fault: "\(error)")) }
         throw Diagnostic("\(error)", remedy: "see witan help judge", in: name)
       }
     }
+  }
+
+  /// The name of a goal in Why3's comment, or else that of the file, without its folders.
+  private static func title(of script: [UInt8], named name: String) -> String {
+    let prefix = Array(";; Goal ".utf8)
+    let comment = script.split(separator: UInt8(ascii: "\n")).last { $0.starts(with: prefix) }
+    let goal = comment.map { String(decoding: $0.dropFirst(prefix.count), as: UTF8.self) }?
+      .filter { $0 != "\"" && !$0.isNewline }
+    var title = (goal ?? String(name.split(separator: "/").last ?? "")).harmless
+    while title.utf8.count > Claim.titleBytes {
+      title = String(title.prefix(Claim.titleBytes).dropLast())
+    }
+    return title
   }
 
   /// Like `read`, but an invalid script is a usage error.

@@ -10,7 +10,28 @@ extension FuzzTarget {
     guard let script = try? Script(bytes) else { return true }
     try checkText(of: script)
     try SolverSandbox.shared.check { try? solve(about: script) }
+    try checkParts(of: bytes)
     return true
+  }
+
+  /// Compares a script with two others: itself without one line, and itself with half of its
+  /// assertions. If a receipt for one of those would count for the script, Z3 must not prove the one
+  /// and refute the other.
+  private static func checkParts(of bytes: [UInt8]) throws(Finding) {
+    guard let whole = try? Claim("", script: bytes, budget: 20_000),
+      let content = ClaimContent(whole)
+    else { return }
+    var lines = bytes.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
+    lines.remove(at: bytes.count % lines.count)
+    let shorter = try? Claim("", script: Array(lines.joined(separator: [0x0A])), budget: 20_000)
+    let core = stride(from: bytes.count % 2, to: 64, by: 2).map { "a\($0)" }.joined(separator: " ")
+    for case let part? in [shorter, ClaimReduction(whole)?.claim(after: "unsat \(core)")]
+    where ClaimContent(part)?.isPart(of: content) == true {
+      try expect(
+        !Judge().ruling(on: part).isProved || Judge().ruling(on: whole).counterexample == nil,
+        "part",
+        "a proof of a part would count for a false claim")
+    }
   }
 
   /// The text for the solver must be a valid script that is rewritten to itself. Otherwise the

@@ -1,0 +1,115 @@
+import Testing
+import Witan
+import WitanDraw
+import WitanProofs
+import WitanPropertyKit
+
+/// Claims with only some of a file's assertions.
+struct ReductionTests {
+  private func claim(_ script: String) throws -> Claim {
+    try Claim("a", script: Array(script.utf8), budget: 200_000)
+  }
+
+  /// Ways to introduce the same names. The same assertion means something else with each.
+  private static let meanings = [
+    ["(define-sort N () Int)", "(define-sort N () Real)"],
+    [
+      "(declare-datatype T ((a) (b)))", "(declare-datatype T ((a) (b) (c)))",
+      "(declare-sort T 0)(declare-const a T)(declare-const b T)",
+      "(declare-sort T 0)(declare-const a T)(define-const b T a)",
+    ],
+    ["(declare-const x N)", "(define-const x N 0)", "(declare-const |x| Int)"],
+    ["(declare-const v1 N)", "(define-const v1 N 1)", "(define-const v1 N x)"],
+    ["(declare-const f0 N)", "(define-const f0 N (+ x 1))"],
+    [
+      "(declare-fun f (N) N)", "(define-fun f ((y N)) N y)", "(define-fun f ((y N)) N v1)",
+      "(define-fun f ((x N)) N (+ x 1))", "(define-fun f ((y N)) N (+ x 1))",
+    ],
+    ["(declare-const t T)", "(define-const t T a)"],
+    ["(declare-const p Bool)", "(assert (or true (! (< x 0) :named p)))"],
+  ]
+
+  private static let assertions = [
+    "(< 0 x 1)", "(distinct x 0)", "(distinct x v1)", "(< f0 x)", "(< (f 5) 5)",
+    "(= (f 2) (f 3) 7)",
+    "(= a b)", "(distinct a b)", "(distinct t a b)", "(distinct t a)", "(and p (> x 0))",
+    "(let ((y 1)) (distinct y v1))", "(let ((v1 1)) (distinct v1 v1))",
+  ]
+
+  @Test(.cases(300)) func `a file is never taken as proved if Z3 finds a counterexample`() {
+    property { draw in
+      func script(_ choices: [Int], _ assertions: [String]) throws -> Claim {
+        let text =
+          zip(Self.meanings, choices).map { $0[$1] } + assertions.map { "(assert \($0))" }
+        draw.record(text.joined())
+        return try claim(text.joined())
+      }
+      let choices = Self.meanings.map { draw.integer(in: 0...$0.count - 1) }
+      let assertions = Array(draw.shuffled(Self.assertions).prefix(2))
+      let file = try script(choices, assertions)
+      // The receipt has one of the file's assertions, and perhaps another meaning for one name.
+      var other = choices
+      let index = draw.integer(in: 0...other.count - 1)
+      other[index] = draw.integer(in: 0...Self.meanings[index].count - 1)
+      let receipt = try script(other, [assertions[0]])
+      guard let part = ClaimContent(receipt), let whole = ClaimContent(file) else { return }
+      let isAccepted = part.isPart(of: whole)
+      // The text for a named assertion depends on whether another one uses its name.
+      #expect(isAccepted || other != choices || choices.last == 1)
+      guard Judge().ruling(on: receipt).isProved else { return }
+      let isFalse = Judge().ruling(on: file).isRefuted
+      #expect(!(isAccepted && isFalse))
+      draw.cover(atLeast: 0.1, "a proved part was accepted", when: isAccepted)
+      draw.cover(atLeast: 0.01, "another meaning made the file false", when: isFalse)
+    }
+  }
+
+  @Test(arguments: [
+    // The same commands, but for the order of the declarations.
+    (
+      "(declare-const x Int)(declare-const y Int)(assert (< x y))(assert (< y x))",
+      "(declare-const y Int)(declare-const x Int)(assert (< y x))(assert (< y x))"
+    ),
+    // A bound variable, and a constant with the name that Witan gives to bound variables.
+    (
+      "(declare-const v1 Int)(assert (let ((y 1)) (distinct y y)))",
+      "(declare-const v1 Int)(assert (let ((y 1)) (distinct y v1)))"
+    ),
+    // Swift takes the Kelvin sign for a K.
+    (
+      "(declare-const K Int)(assert (< K K))",
+      "(declare-const K Int)(declare-const |\u{212A}| Int)(assert (< K |\u{212A}|))"
+    ),
+  ])
+  func `names that only look alike aren't confused`(proved: String, file: String) throws {
+    #expect(try Judge().ruling(on: claim(proved)).isProved)
+    #expect(try Judge().ruling(on: claim(file)).isRefuted)
+    let part = try #require(try ClaimContent(claim(proved)))
+    #expect(try !part.isPart(of: #require(try ClaimContent(claim(file)))))
+  }
+
+  @Test func `a solution of some assertions says nothing about all`() throws {
+    let script = Array("(assert true)".utf8)
+    #expect(
+      try ClaimContent(Claim("a", script: script, expectation: .satisfiable(witness: []))) == nil)
+  }
+
+  @Test func `a reduction keeps the chosen assertions, and what they use`() throws {
+    let needed = [
+      "(define-sort N () Int)", "(declare-datatype L ((nil) (cons (head N) (tail L))))",
+      "(define-fun-rec size ((l L)) N (ite (is-nil l) 0 (+ 1 (size (tail l)))))",
+      "(declare-const x N)", "(assert (! (> x 0) :named positive))",
+      "(assert (or (not positive) (> (size nil) 0)))",
+    ]
+    let others = ["(declare-const y Real)", "(assert (> y 0))"]
+    let commands = needed.prefix(4) + others + needed.suffix(2)
+    let reduction = try #require(try ClaimReduction(claim(commands.joined())))
+    #expect(reduction.question.contains(":named a7"))
+    let smaller = try #require(reduction.claim(after: "unsat\n(a7)"))
+    #expect(String(decoding: smaller.script, as: UTF8.self) == needed.map { $0 + "\n" }.joined())
+    #expect(Judge().ruling(on: smaller).isProved)
+    for output in ["sat\n(a7)", "unknown", "", "unsat\n(a5 a6 a7)", "unsat\n(a99)"] {
+      #expect(reduction.claim(after: output) == nil, "\(output)")
+    }
+  }
+}
