@@ -43,6 +43,18 @@ struct EndorsementTests {
     #expect(cluster.correct.allSatisfy { cluster[$0].executed == 1 && cluster[$0].view == 0 })
   }
 
+  @Test(arguments: [0, 1])
+  func `a statement that expires just after it has counted deposes no leader`(weak: Int) throws {
+    var (cluster, request) = try cluster(weak: [weak], faulty: [3])
+    cluster.clockOffset = .hours(1)
+    try cluster.submit(request)
+    cluster.run()
+    let age = Statement.provedAtTolerance / (1 + (1 - weak)) - .milliseconds(1)
+    cluster.send(proof(of: request, by: 3, in: cluster, age: age), to: 1 - weak)
+    cluster.elapse(.seconds(5))
+    #expect(cluster.correct.allSatisfy { cluster[$0].executed == 1 && cluster[$0].view == 0 })
+  }
+
   @Test(arguments: [[0, 1], [2, 3], [0, 1, 2, 3]])
   func `without a quorum of proofs, all decline in bounded time`(weak: [Int]) throws {
     var (cluster, request) = try cluster(weak: weak)
