@@ -127,10 +127,12 @@ struct LedgerFixture {
 
   /// A validator's vote for a block with a false claim.
   /// With `isStatement`, it is the validator's statement that it has proved the claim.
-  func falseVote(of validator: Int, at time: Timestamp = 1, isStatement: Bool = false) throws
+  func falseVote(
+    of validator: Int, at time: Timestamp = 1, isStatement: Bool = false, claim: Claim? = nil
+  ) throws
     -> FalseVote
   {
-    let claim = try Claim("false", script: Array("(declare-const p Bool)(assert p)".utf8))
+    let claim = try claim ?? Claim("false", script: Array("(declare-const p Bool)(assert p)".utf8))
     let proof = LedgerOperation.prove(SignedClaim(claim, author: Self.person(0), chain: chain))
     let request = Request(
       number: 1, expiry: 9, operations: [proof.encoded], signer: Self.person(0), chain: chain)
@@ -142,8 +144,8 @@ struct LedgerFixture {
       : Statement(.prepare, epoch: 0, view: 0, sequence: 1, digest: block.digest)
     let vote = statement.signed(
       by: ReplicaID(UInt32(validator)), with: Self.validator(validator), chain: chain)
-    let values = FalseVote.Counterexample(
-      to: claim, values: Array("(define-fun p () Bool true)".utf8))
+    let model = claim.expectation == .unsatisfiable ? "(define-fun p () Bool true)" : ""
+    let values = FalseVote.Counterexample(to: claim, values: Array(model.utf8))
     return isStatement
       ? FalseVote(proved: vote, request: request, counterexample: values)
       : FalseVote(vote: vote, block: BlockExcerpt(block, at: [0]), counterexample: values)

@@ -186,6 +186,32 @@ struct OffenceTests {
     }
   }
 
+  @Test func `a report that fails doesn't keep the next one from being sent`() throws {
+    let fixture = try LedgerFixture(stakes: Array(repeating: .tokens(2_000), count: 4))
+    let irrefutable = try Claim("decoy", script: Array("(declare-const p Bool)(assert false)".utf8))
+    let decoy = try fixture.falseVote(of: 3, isStatement: true, claim: irrefutable)
+    let real = try fixture.falseVote(of: 3, isStatement: true)
+    var agent = LedgerAgent()
+    for vote in [decoy, real, real] { agent.report(vote, to: fixture.ledger, at: 1) }
+    let reporter = LedgerFixture.person(0).publicKey
+    let sent = agent.nextRequest(by: reporter, to: fixture.ledger, at: Timestamp(1) + .seconds(10))
+    #expect(sent.map(\.encoded) == [LedgerOperation.denounce(real).encoded])
+  }
+
+  @Test func `a recorded theorem doesn't excuse a wrong witness`() throws {
+    var fixture = try LedgerFixture(stakes: Array(repeating: .tokens(2_000), count: 4))
+    func claim(with value: Bool) throws -> Claim {
+      try Claim(
+        "witness", script: Array("(declare-const p Bool)(assert (not p))".utf8),
+        expectation: .satisfiable(witness: Array("(define-fun p () Bool \(value))".utf8)))
+    }
+    let person = LedgerFixture.person(0)
+    let right = try SignedClaim(claim(with: false), author: person, chain: fixture.chain)
+    #expect(try fixture.ask(person, .prove(right)) == .done)
+    let vote = try fixture.falseVote(of: 3, isStatement: true, claim: claim(with: true))
+    #expect(try fixture.ask(person, .denounce(vote)) == .done)
+  }
+
   /// Requirement P34.
   @Test(.cases(100)) func `an accuracy under 95 % in a sliding window raises an alert`() {
     property { draw in

@@ -47,8 +47,10 @@ extension Draft {
     guard !vote.isEarly(at: context.timestamp) else { throw .early }
     if let claim = vote.disputedClaim(network.examiner) {
       // The quorum that refutes the claim now may have proved it with earlier solvers.
-      guard try record(.theorem(claim.theorem)) == nil,
-        !vote.isLate(at: context.timestamp, under: economy)
+      // A theorem doesn't cover its witness, and so doesn't excuse a wrong one.
+      let key: StateKey =
+        claim.expectation == .unsatisfiable ? .theorem(claim.theorem) : .proof(claim.digest)
+      guard try record(key) == nil, !vote.isLate(at: context.timestamp, under: economy)
       else {
         throw .noOffence
       }

@@ -20,6 +20,7 @@ public struct LedgerAgent: Sendable {
   private let batchDelay: Duration
 
   private static let limit = 16_384
+  private static let reportsPerOffence = 16
 
   /// `batchDelay` is the longest time for which it gathers verdicts under load.
   public init(batchDelay: Duration = .seconds(4)) { self.batchDelay = batchDelay }
@@ -30,20 +31,25 @@ public struct LedgerAgent: Sendable {
     waiting.append((operation, time, .seconds(2), time + .hours(1)))
   }
 
-  /// Adds the report of a false vote, unless one of the same offence is waiting. A culprit can cause
-  /// any number of these, so reports that the ledger would refuse must not take that place.
+  /// Adds the report of a false vote.
+  ///
+  /// A culprit can cause any number of these, and one is enough for each offence. But it could put a
+  /// decoy first, whose report fails. So a few reports with different claims wait, one after the other.
   public mutating func report(
     _ vote: FalseVote, to ledger: Ledger, at now: Timestamp, after delay: Duration = .zero
   ) {
     let operation = LedgerOperation.denounce(vote)
     let offence = Offence(vote, under: ledger.economy)
     let limit = ledger.network?.genesis.parameters.requestByteLimit ?? .max
+    let earlier = waiting.compactMap(\.operation.falseVote).filter {
+      Offence($0, under: ledger.economy) == offence
+    }
     guard !vote.isEarly(at: now), !vote.isLate(at: now, under: ledger.economy),
-      !waiting.contains(where: {
-        $0.operation.falseVote.map { Offence($0, under: ledger.economy) } == offence
-      }), Request.footprint(of: [operation.encoded]) <= limit
+      earlier.count < Self.reportsPerOffence,
+      !earlier.contains(where: { $0.counterexample?.claim == vote.counterexample?.claim }),
+      Request.footprint(of: [operation.encoded]) <= limit
     else { return }
-    add(operation, at: now + delay)
+    add(operation, at: now + delay + .seconds(5 * earlier.count))
   }
 
   /// The operations of the validator's next request; none if nothing is due. A report travels
