@@ -136,7 +136,8 @@ private struct Attack {
         }
         // After a long pause, a client first probes the members.
         let pause =
-          draw.chance(0.2) ? .seconds(6) : Micros(draw.choice(upTo: scenario.viewTimeout.rawValue))
+          draw.chance(0.05)
+          ? .seconds(61) : Micros(draw.choice(upTo: scenario.viewTimeout.rawValue))
         nextCalls[finished.client] = cluster.now + pause
       }
     }

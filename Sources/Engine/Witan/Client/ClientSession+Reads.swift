@@ -404,6 +404,8 @@ extension ClientSession {
 
   // MARK: Following the epochs
 
+  private static let silenceBeforeFollowing = Micros.seconds(5)
+
   /// After a time-out, asks a member for later epochs if no quorum has answered for a while. The
   /// silence may mean that the known members have left, or that they ignore the request because a
   /// new epoch has lowered the size limit.
@@ -413,7 +415,7 @@ extension ClientSession {
   /// sessions that share its connections.
   mutating func followEpochsIfUnconfirmed(into effects: inout [Effect]) {
     let checkedAt = max(confirmedAt ?? origin ?? now, othersCheckedMembersAt ?? 0)
-    guard now - checkedAt > Micros(options.probeInterval) else { return }
+    guard now - checkedAt > Self.silenceBeforeFollowing else { return }
     askedForEpochsAt = now
     followEpochs(asking: members[Seat(Int(queryNumber % UInt64(members.count)))].id, into: &effects)
   }

@@ -11,7 +11,7 @@ public struct ClientSettings: Sendable {
   /// If the members haven't answered for this long, the client asks for the network's latest
   /// sequence before it signs its next request. A request's expiry is computed from that sequence,
   /// so with an outdated one, the request could already be expired.
-  public var probeInterval: Duration = .seconds(5)
+  public var probeInterval: Duration = .seconds(60)
   /// The time for which the client trusts the members that it knows, without confirmation that they
   /// are still in office: see ``LightClient``.
   public var trustingPeriod = LightClient.trustingPeriod

@@ -24,7 +24,7 @@ struct ClientRequestTests {
     var client = try ClientHarness.submitting(after: 10)
     #expect(client.request?.number == 2)
     client.receive(.result([9]), to: client.request, at: 12, from: client.network.ids)
-    client.now = .seconds(60)
+    client.now = .seconds(61)
     client.handle(.submit(tag: 2, operations: [[1]]))
     #expect(client.request?.number == 0)
   }
@@ -208,7 +208,7 @@ struct ClientRequestTests {
       repetitions.append(count)
       client.now = answeredAt
       client.receive(.result([7]), to: request, at: SequenceNumber(10 + tag), from: [0, 1, 2])
-      if pauses { client.now = client.now + .seconds(60) }
+      if pauses { client.now = client.now + .seconds(61) }
       client.handle(.submit(tag: tag, operations: [[1]]))
       // Probes are answered at once.
       if pauses {
@@ -337,7 +337,7 @@ struct ClientRequestTests {
     var client = try ClientHarness.submitting(after: 10)
     let earlier = client.session.probe
     client.receive(.result([9]), to: client.request, at: 12, from: client.network.ids)
-    client.now = .seconds(60)
+    client.now = .seconds(61)
     client.handle(.submit(tag: 2, operations: [[1]]))
     client.receive(
       .refused(.expired), to: isEarlier ? earlier : client.request, at: 12, from: [0, 1, 2])
