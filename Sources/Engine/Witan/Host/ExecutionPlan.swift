@@ -96,7 +96,8 @@ struct ExecutionPlan: Sendable {
     let parameters = sessions.governance.parameters
     let isNew = sessions.governance.hasChanged
     let isCheckpoint =
-      parameters.isCheckpoint(block) || sessions.changedBytes >= parameters.checkpointBytes
+      parameters.isCheckpoint(block, plannedEnd: sessions.governance.plannedEnd)
+      || sessions.changedBytes >= parameters.checkpointBytes
     execution = Execution(
       block: block, requests: running,
       isCheckpoint: isCheckpoint,

@@ -104,9 +104,13 @@ public struct Parameters: Hashable, Sendable, Canonical {
     return parameters
   }
 
-  /// Whether a checkpoint follows this block, however little the state has changed.
-  func isCheckpoint(_ block: Block) -> Bool {
-    block.header.height.rawValue.isMultiple(of: checkpointInterval) || block.requests.isEmpty
+  /// Whether a checkpoint follows this block, however little the state has changed. An empty block
+  /// asks for a checkpoint, except on the way to the planned end of an epoch. That takes a whole
+  /// window of them, and requests would have to wait for as many saves.
+  func isCheckpoint(_ block: Block, plannedEnd: SequenceNumber) -> Bool {
+    let height = block.header.height
+    return height.rawValue.isMultiple(of: checkpointInterval)
+      || block.requests.isEmpty && height >= plannedEnd
   }
 
   /// Once blocks have changed this many bytes of the state since the last checkpoint, an early

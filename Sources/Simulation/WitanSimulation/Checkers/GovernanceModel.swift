@@ -36,6 +36,9 @@ struct GovernanceModel: Sendable {
     return isInOffice || !isDirective && permitted.contains(key)
   }
 
+  /// Whether the epoch is planned to end after this block. Nil before the first state is known.
+  func plansEnd(after block: SequenceNumber) -> Bool? { expected.map { $0.plannedEnd > block } }
+
   // MARK: Directives
 
   mutating func follow(_ request: Request, at time: Timestamp) {
