@@ -86,6 +86,8 @@ public enum Suspicion: Hashable, Sendable, CustomStringConvertible {
   case broke(Rejection)
   /// The next view didn't open in time.
   case viewNeverOpened
+  /// A quorum hasn't heard from the leader for longer than a time-out, so its view is skipped.
+  case silentLeader
   /// Members with more than f voting power, and so at least one correct member, asked for a later
   /// view.
   case joined
@@ -99,6 +101,7 @@ public enum Suspicion: Hashable, Sendable, CustomStringConvertible {
     case .equivocated: "it sent conflicting statements"
     case .broke(let rejection): "it broke the protocol: \(rejection)"
     case .viewNeverOpened: "the view didn't open in time"
+    case .silentLeader: "a quorum hasn't heard from it"
     case .joined: "f + 1 members asked for the next view"
     case .superseded: "a block other than the proposed one was certified"
     }

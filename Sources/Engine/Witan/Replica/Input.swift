@@ -29,6 +29,8 @@ enum Input: Sendable {
   case rewound
   /// A rewrite of the journal has ended.
   case rewritten
+  /// The host is about to stop.
+  case stopping
 }
 
 /// The purpose of a timer. There is at most one timer for each.

@@ -67,6 +67,7 @@ extension Replica {
       CheckpointCertificate(
         summary: image.summary, epoch: position.epoch, signatures: signatures),
       into: &effects)
+    endTurnAtCheckpoint(into: &effects)
   }
 
   // MARK: Certificates

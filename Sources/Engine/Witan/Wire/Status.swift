@@ -38,8 +38,8 @@ public struct StatusBody: StatementBody {
   /// The sender's time of day. It is used only for health reports.
   public let time: Timestamp
   /// The members from which the sender hasn't heard for a while, up to `unheardLimit` of them. They
-  /// are used only for health reports.
-  package let unheard: [ReplicaID]
+  /// are used for health reports, and to skip the views of silent leaders.
+  package var unheard: [ReplicaID]
 
   package init(
     isChangingView: Bool, stable: SequenceNumber, held: UInt64, firstSeat: UInt32 = 0,
@@ -59,7 +59,7 @@ public struct StatusBody: StatementBody {
 
   /// The maximum number of members to which a replica sends one status.
   package static let seatsAsked = 16
-  static let unheardLimit = 64
+  package static let unheardLimit = 64
 
   /// Whether this status asks the member at `seat` for blocks. That is so for the first `helpers`
   /// seats from `firstSeat` on, not counting the seat of the sender, `asker`.

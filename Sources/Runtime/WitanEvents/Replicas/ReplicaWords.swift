@@ -13,6 +13,8 @@ public enum SuspicionReason: String, Sendable, Codable, CaseIterable {
   case broke
   /// The view didn't open in time.
   case viewNeverOpened
+  /// A quorum hasn't heard from the leader.
+  case silentLeader
   /// Enough other members asked for the next view.
   case joined
   /// Another block than the leader's was certified.
@@ -29,6 +31,7 @@ extension Suspicion {
     case .equivocated: (.equivocated, "\(self)")
     case .broke(let rejection): (.broke, "it broke the protocol: \(RefusalReason(rejection).words)")
     case .viewNeverOpened: (.viewNeverOpened, "\(self)")
+    case .silentLeader: (.silentLeader, "\(self)")
     case .joined: (.joined, "\(self)")
     case .superseded: (.superseded, "\(self)")
     }

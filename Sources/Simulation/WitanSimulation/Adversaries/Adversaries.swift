@@ -84,6 +84,9 @@ public enum Adversaries {
       "hidden-view-changes", "Sends its view-changes only to the leader of the new view.",
       ViewChangeHider()),
     Behaviour(
+      "false-unheard", "Says in its statuses that it hasn't heard from any other member.",
+      Slanderer()),
+    Behaviour(
       "selective-sends", "Sends everything to one half of the replicas and nothing to the other.",
       towards: .half, tactic: .omit(.all)),
     Behaviour(

@@ -50,6 +50,8 @@ public enum Milestone: String, CaseIterable, Sendable {
   case windowFull = "window-full"
   /// A leader was replaced because it made no progress.
   case leaderIdle = "leader-idle"
+  /// A leader's view was skipped, because a quorum hadn't heard from that member.
+  case leaderSkipped = "leader-skipped"
   /// A leader was replaced because it equivocated.
   case leaderEquivocated = "leader-equivocated"
   /// A leader was replaced because it violated the protocol.

@@ -164,6 +164,7 @@ package struct MilestoneWatch: Sendable {
     case .broke: record(.leaderBroke)
     case .refusedBlock: record(.blockRefused)
     case .joined: record(.viewJoined)
+    case .silentLeader: record(.leaderSkipped)
     case .viewNeverOpened, .superseded: break
     }
   }

@@ -59,6 +59,22 @@ private struct Visitor: NodeAgent {
     return error?.problem ?? ""
   }
 
+  @Test func `a leader that is stopped hands over first`() async throws {
+    var parameters = Parameters()
+    // Without the hand-over, the test runs into its time limit.
+    (parameters.minimumViewTimeout, parameters.viewTimeout) = (.seconds(600), .seconds(600))
+    parameters.maximumViewTimeout = .seconds(600)
+    let network = try NodeFixture(4, parameters: parameters)
+    try await network.run(besides: [0]) { client, nodes in
+      try await run([nodes[0]]) {
+        try await client.submit([1])
+        try await until { nodes.allSatisfy { $0.status.connected.count == 3 } }
+      }
+      try await client.submit([2])
+      #expect(nodes[1].status.view == 1)
+    }
+  }
+
   @Test func `clients that share connections are held back under overload, and resume`()
     async throws
   {
