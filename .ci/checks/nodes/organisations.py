@@ -1,7 +1,7 @@
 """Organisations on one machine. Each is a Unix user with a private folder and its own network namespace. Needs root."""
-import collections
 import contextlib
 import fcntl
+import heapq
 import os
 import re
 import select
@@ -45,6 +45,9 @@ class Internet:
         self.folder, self.round_trip = folder, round_trip
         self.is_cut = lambda sender, receiver: False
         self.devices = []
+        # The sites whose link sends only this many bytes a second. Its queue has no limit.
+        self.bandwidth = {}
+        self.connections, self.forgotten = set(), set()
         folder.chmod(0o755)
         self.programs = folder / "bin"
         self.programs.mkdir()
@@ -54,18 +57,26 @@ class Internet:
         subprocess.run(["clang", "-shared", "-fPIC", "-o", self.programs / "clock.so", TOP / "Tests/Integration/Faults/clock.c"], check=True)
         threading.Thread(target=self.carry, daemon=True).start()
 
+    def forget(self, site):
+        """Drops the packets of a site's present connections from now on, as a NAT does that has restarted."""
+        self.forgotten |= {ends for ends in list(self.connections) if site in dict(ends)}
+
     def carry(self):
-        waiting = collections.deque()
+        waiting, busy = [], {}
         while True:
             timeout = max(0, waiting[0][0] - time.monotonic()) if waiting else 0.1
             for device in select.select(self.devices, [], [], timeout)[0]:
                 packet = os.read(device, 1 << 16)
-                version, receiver = packet[0] >> 4, packet[18]
-                if version == 4 and receiver < len(self.devices) and not self.is_cut(self.devices.index(device), receiver):
-                    waiting.append((time.monotonic() + self.round_trip / 2, self.devices[receiver], packet))
+                version, sender, receiver = packet[0] >> 4, self.devices.index(device), packet[18]
+                ends = frozenset([(sender, packet[20:22]), (receiver, packet[22:24])])
+                if version != 4 or receiver >= len(self.devices) or self.is_cut(sender, receiver) or ends in self.forgotten:
+                    continue
+                self.connections.add(ends)
+                busy[sender] = max(time.monotonic(), busy.get(sender, 0)) + len(packet) / self.bandwidth.get(sender, 1e12)
+                heapq.heappush(waiting, (busy[sender] + self.round_trip / 2, self.devices[receiver], packet))
             while waiting and waiting[0][0] <= time.monotonic():
                 with contextlib.suppress(OSError):
-                    os.write(*waiting.popleft()[1:])
+                    os.write(*heapq.heappop(waiting)[1:])
 
 
 class Organisation:

@@ -16,6 +16,8 @@ package final class Connection {
   fileprivate var unsent: ArraySlice<UInt8> = []
   fileprivate var hasOutput = false
   fileprivate var isWaitingToWrite = false
+  /// Whether the other machine has accepted the connection, even if it has closed it at once.
+  fileprivate(set) var wasAccepted = false
   package fileprivate(set) var isClosed = false
   fileprivate var handle: (Connection, Connections.Event) -> Void
 
@@ -29,6 +31,10 @@ package final class Connection {
     self.origin = origin
     self.handle = handle
   }
+
+  /// Whether the other machine has stopped acknowledging what is sent. A slow link doesn't count,
+  /// because the system adapts its time-out to it.
+  var isStalled: Bool { !isClosed && witan_is_stalled(socket) }
 
   /// The memory of incomplete and of unsent frames.
   package var bufferedBytes: Int { channel.bufferedBytes + unsent.endIndex }
@@ -254,13 +260,17 @@ package final class Connections {
         guard count > 0 else { break }
         let sent = max(
           0, witan_send(connection.socket, buffer.baseAddress, count))
+        if sent > 0 { connection.wasAccepted = true }
         // An error is reported by the next read.
         if sent < count { connection.unsent = ArraySlice(buffer[sent..<count]) }
       } else {
         let sent = connection.unsent.withUnsafeBytes {
           witan_send(connection.socket, $0.baseAddress, $0.count)
         }
-        if sent > 0 { connection.unsent = connection.unsent.dropFirst(sent) }
+        if sent > 0 {
+          connection.wasAccepted = true
+          connection.unsent = connection.unsent.dropFirst(sent)
+        }
         // An empty slice would keep its storage.
         if connection.unsent.isEmpty { connection.unsent = [] }
       }

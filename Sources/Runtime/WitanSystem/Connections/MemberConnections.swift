@@ -32,6 +32,8 @@ package final class MemberConnections {
   private var dialers: [Route: Dialer] = [:]
   /// Limits the frames and TLS records on each route: many tiny ones would delay those of others.
   private var allowances: [Route: Allowance] = [:]
+  /// Limits the early attempts to dial, which a faulty member can cause by closing its connection.
+  private var hurries = Allowance(burst: 1, perSecond: 1)
   /// A client's only use of a fallback: it asks for the changes of members and for addresses, which
   /// are signed.
   package var lineage: (question: () -> [UInt8], receive: ([UInt8]) -> Void)?
@@ -299,9 +301,22 @@ package final class MemberConnections {
       guard open[route] === connection else { return }
       open[route] = nil
       guard route.rank == .regular else { return }
-      if purpose != .bulk { deliver?(.disconnected(id, reason: reason.description)) }
+      if purpose != .bulk {
+        deliver?(.disconnected(id, reason: reason.description))
+        makeUpForLoss(of: id, reason)
+      }
       dial()
     }
+  }
+
+  private func makeUpForLoss(of replica: ReplicaID, _ reason: ConnectionFailure) {
+    // The connection for bulk data has probably vanished too, but is too idle to notice it.
+    if reason == .replaced, let bulk = open[Route(replica: replica, purpose: .bulk)] {
+      connections.close(bulk, reason)
+    }
+    // In a rolling restart, the member that was down before is back now, and needed for a quorum.
+    guard hurries.take(at: SystemClock.uptime) else { return }
+    for (route, dialer) in dialers where route.replica != replica { dialer.hurry() }
   }
 
   private func limit(_ connection: Connection, for purpose: ConnectionPurpose) {

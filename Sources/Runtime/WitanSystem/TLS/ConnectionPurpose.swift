@@ -31,6 +31,8 @@ package enum ConnectionPurpose: String, CaseIterable, Sendable {
 package struct ConnectionFailure: Error, Hashable, Sendable, CustomStringConvertible {
   /// The other side has refused the name of the protocol, which contains the network's digest.
   package static let otherNetwork = Self("it belongs to a network with another genesis")
+  /// The connection has vanished without a reset, as when a NAT restarts.
+  static let replaced = Self("it got no answers, and a new connection does")
 
   package let description: String
 

@@ -79,6 +79,19 @@ void witan_tune(int socket, int silent_seconds) {
 #endif
 }
 
+bool witan_is_stalled(int socket) {
+#ifdef __APPLE__
+  // This system doesn't count the repetitions, but each one doubles the time-out.
+  struct tcp_connection_info info = {0};
+  getsockopt(socket, IPPROTO_TCP, TCP_CONNECTION_INFO, &info, &(socklen_t){sizeof info});
+  return info.tcpi_snd_sbbytes > 0 && info.tcpi_rto >= 4 * (info.tcpi_srtt + 200);
+#else
+  struct tcp_info info = {0};
+  getsockopt(socket, IPPROTO_TCP, TCP_INFO, &info, &(socklen_t){sizeof info});
+  return info.tcpi_retransmits >= 2;
+#endif
+}
+
 long witan_send(int socket, const void *bytes, long count) { return send(socket, bytes, count, MSG_NOSIGNAL); }
 void witan_shutdown(int socket) { shutdown(socket, SHUT_RDWR); }
 int witan_await_input(int socket, int milliseconds) { return poll(&(struct pollfd){socket, POLLIN, 0}, 1, milliseconds); }

@@ -106,6 +106,8 @@ int witan_accept(int listener, witan_address *peer);
 int witan_connect(witan_address address, int timeout_seconds);
 /// Sends without delay, and ends the connection if the peer acknowledges nothing for some time.
 void witan_tune(int socket, int silent_seconds);
+/// Whether the system has repeated the same bytes at least twice, and still has no acknowledgement.
+bool witan_is_stalled(int socket);
 /// Never raises SIGPIPE.
 long witan_send(int socket, const void *_Nullable bytes, long count);
 void witan_shutdown(int socket);
