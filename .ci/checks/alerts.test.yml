@@ -45,12 +45,23 @@ tests:
           - exp_labels: {member: r3, severity: warning}
             exp_annotations: {summary: "r3 stays behind the other members: see the runbook."}
 
+  - name: a silent member is named, although the network tolerates further failures
+    interval: 5s
+    input_series:
+      - {series: 'witan_ready{instance="a"}', values: 1x40}
+      - {series: 'witan_alert{instance="a", name="silent_member"}', values: 1x40}
+      - {series: 'witan_member_silent{instance="a", member="r5"}', values: 0x40}
+      - {series: 'witan_member_silent{instance="a", member="r6"}', values: 1x40}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 2m, exp_samples: [{labels: '{alertname="WitanSilentMember", member="r6"}', value: 1}]}
+
   - name: the start of a network and the restart of a member fire nothing
     interval: 5s
     input_series:
       - {series: 'witan_ready{instance="a"}', values: 0x3 1x60}
       - {series: 'witan_alert{instance="a", name="no_quorum"}', values: 1x3 0x60}
       - {series: 'witan_alert{instance="a", name="no_tolerance"}', values: 0x20 1x7 0x35}
+      - {series: 'witan_member_silent{instance="a", member="r3"}', values: 0x20 1x7 0x35}
       - {series: 'witan_member_lag_seconds{instance="a", member="r3"}', values: 0x20 stale _x4 25 30 0x35}
     promql_expr_test:
       - {expr: 'count_over_time(ALERTS[5m])', eval_time: 5m, exp_samples: []}

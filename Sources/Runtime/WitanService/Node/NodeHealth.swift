@@ -101,6 +101,10 @@ struct NodeHealth: Sendable {
         rule: "A member has failed, and the next failure may stop the network.",
         problem: toleratedFailures == 0 ? absence : nil),
       Alert(
+        name: "silent_member",
+        rule: "A member isn't connected, or hasn't been heard for five seconds.",
+        problem: silence),
+      Alert(
         name: "slow_member", rule: "A member's execution is two seconds behind that of the others.",
         problem: lags),
       Alert(
@@ -138,6 +142,14 @@ struct NodeHealth: Sendable {
 
   private var stuck: String? {
     status.stuckBlock.map { "the application is stuck in block \($0); the log names the command" }
+  }
+
+  /// The members that aren't connected to this node, or that it hasn't heard for a while.
+  var silentMembers: [ReplicaID] { status.replica.flatMap { status.health?.unheard(by: $0) } ?? [] }
+
+  private var silence: String? {
+    let names = silentMembers.map { "\($0)" }
+    return names.isEmpty ? nil : "nothing is heard from \(names.listed(by: "and"))"
   }
 
   private var lags: String? {

@@ -194,6 +194,15 @@ public final class NodeService<App: ReplicatedApplication>: Sendable {
         family.sample(lag.inSeconds, [("member", "\(member.id)")])
       }
     }
+    page.gauge(
+      "witan_member_silent", "Whether a member isn't connected to this node, or is silent."
+    ) {
+      family in
+      for member in health.inspection.members.members {
+        let isSilent = health.silentMembers.contains(member.id)
+        family.sample(UInt64(isSilent ? 1 : 0), [("member", "\(member.id)")])
+      }
+    }
     if let disk = health.disk {
       page.gauge("witan_disk_free_bytes", "Free space for the data folder.") {
         $0.sample(disk.free)
