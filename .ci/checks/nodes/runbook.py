@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Four organisations follow the runbook, 250 ms apart, through the incidents that it is for. One of them tries to cheat.
+"""Seven organisations follow the runbook, 250 ms apart, through the incidents that it is for. One tries to cheat, and one stays down.
 After each step, the network must be healthy and have all earlier writes. Needs root.
 
 usage: .ci/checks/nodes/runbook.py WITAN store|ledger [STEP…]
@@ -30,9 +30,10 @@ SHOW = "witan network $net show"
 METRICS = "curl --silent http://127.0.0.1:8600/metrics | grep '^witan_alert'"
 
 internet = Internet(Path(tempfile.mkdtemp(prefix="witan-")), program, re.search("ExecStart=/usr/local/bin/(.*)", PAGE)[1], round_trip=0.25)
-r0, r1, r2, hostile, newcomer = (Organisation(internet) for _ in range(5))
-honest = [r0, r1, r2]
+r0, r1, r2, hostile, r4, r5, absent, newcomer = (Organisation(internet) for _ in range(8))
+honest = [r0, r1, r2, r4, r5]
 members = [*honest, hostile]
+founders = [r0, r1, r2, hostile, r4, r5, absent]
 followed, writes = set(), 0
 
 
@@ -97,6 +98,7 @@ def set_up(organisations, script):
 # Procedures
 
 def founding():
+    members = founders
     for member, output in zip(members, each(members, page("Found a network", 0))):
         member.key, member.admin = digests(output)
     r0.is_refused(f"ls {r1.folder}", "Permission denied")
@@ -121,6 +123,16 @@ def founding():
         r0.run("healthy; witan client $net load --keys 10000 --fill --bundle 256")
 
 
+def broken_program():
+    """The network still tolerates a failure without this member, which never returns."""
+    absent.run("healthy; echo 'unknown setting' >>config; systemctl restart witan")
+    r0.run(f"{STATUS} --tolerates 1")
+    absent.is_refused(f"{STATUS} --member $number --tolerates 1", "r6 is missing")
+    absent.is_refused('export net; export -f healthy; timeout 10 bash -c healthy', "r6 is missing")
+    r0.wait_for(METRICS, alert("silent_member"))
+    r0.wait_for("curl --silent http://127.0.0.1:8600/metrics", 'witan_member_silent{member="r6"} 1')
+
+
 def routine():
     for member in members:
         member.run(page("Install another program"))
@@ -135,7 +147,7 @@ def routine():
 def approvals():
     assert "needs further approvals" in r0.run(page("Change the network", 0))
     words = re.search(r"to approve it +\w+ network (set storage.*)", r1.run(page("Change the network", 1)))[1]
-    r1.run(f"witan network $net --key admin.key {words}")
+    each([r1, r4], f"witan network $net --key admin.key {words}")
     section = "Keep the administrator's key offline"
     r2.run(page(section, 0))
     internet.is_cut = lambda *sites: r2.number in sites
@@ -148,7 +160,7 @@ def approvals():
 def new_key():
     section = "A key is lost or stolen"
     r1.key = digests(r1.run(page(section, 0)))[0]
-    each(honest, page(section, 1), member=1, new_key=r1.key)
+    each(honest[:4], page(section, 1), member=1, new_key=r1.key)
     with within(20, "a change of key"):
         r1.run(page(section, 2))
 
@@ -213,17 +225,17 @@ def new_member():
     set_up([newcomer], page("Found a network", 3))
     newcomer.run(page("Add a follower", 1))
     newcomer.wait_for(METRICS, alert("no_feed"))
-    each(honest, page("Add a follower", 0), member=4, new_key=key)
+    each(honest[:4], page("Add a follower", 0), member=7, new_key=key)
     newcomer.wait_for("witan node backup data backup", "^backup")
-    for member in honest:
-        member.run(page("Replace a member"), member=4, new_key=key, old_member=3)
+    for member in honest[:4]:
+        member.run(page("Replace a member"), member=7, new_key=key, old_member=3)
     r0.run(f"{SHOW} --wait")
     hostile.run("systemctl stop witan")
     stake = page("A ledger's members")
     if application == "ledger":
         r0.run(f"witan ledger $net --key owner.key transfer {key} 10000")
         newcomer.run(stake)
-    r0.wait_for("witan node doctor --config config", "r4 +fine")
+    r0.wait_for("witan node doctor --config config", "r7 +fine")
 
 
 def recover(survivors):
@@ -298,7 +310,7 @@ def wrong_clocks():
 
 
 def forged_successor():
-    """The hostile operator runs a successor alone, changes it, and makes a successor of that for all four."""
+    """The hostile operator runs a successor alone, changes it, and makes a successor of that for all others."""
     each(members, "systemctl stop witan")
     hostile.run(f"""
         witan node recover --genesis genesis data --keys key --out alone --data alone.data
@@ -309,7 +321,7 @@ def forged_successor():
         {write_command('forged') if application != 'ledger' else ''}
         witan network $net --key key administrators admin.key
         kill $! && wait
-        witan node recover --genesis alone alone.data --out forged --data forged.data --keys {','.join(member.key for member in members)}""")
+        witan node recover --genesis alone alone.data --out forged --data forged.data --keys {','.join(member.key for member in founders)}""")
     hostile.send("forged", honest)
     hostile.send("forged.data", [r2])
     assert "1 of the administrators alone" in r0.run("witan network show --genesis forged")
@@ -325,7 +337,7 @@ STEPS = [routine, approvals, blind_approval, silly_parameters, wrong_clocks, par
 if unknown := set(chosen) - {step.__name__ for step in STEPS}:
     sys.exit(f"runbook: {', '.join(unknown)} isn't one of the steps {', '.join(step.__name__ for step in STEPS)}")
 print(f"runbook: the logs and a transcript are in {internet.folder}")
-for step in [founding, *(step for step in STEPS if step.__name__ in chosen or not chosen)]:
+for step in [founding, broken_program, *(step for step in STEPS if step.__name__ in chosen or not chosen)]:
     start = time.monotonic()
     step()
     check()

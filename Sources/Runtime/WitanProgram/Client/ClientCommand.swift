@@ -10,6 +10,21 @@ package enum ClientCommand {
     var file: String?
   }
 
+  /// What `status` is asked to confirm with its exit code.
+  private struct Conditions: Sendable {
+    var member: UInt32?
+    var tolerated: Int?
+
+    func unmet(by health: NetworkHealth) -> String? {
+      if let id = member.map({ ReplicaID($0) }) {
+        guard health.members.seat(of: id) != nil else { return "\(id) isn't a member" }
+        if let problem = health.problem(of: id) { return problem }
+      }
+      guard let tolerated, health.toleratedFailures ?? -1 < tolerated else { return nil }
+      return "the network \(health.headline)"
+    }
+  }
+
   package static func command(
     of applications: [any NodeApplication.Type], adding own: [Command], files: ApplicationFiles?
   ) -> Command {
@@ -61,12 +76,24 @@ package enum ClientCommand {
   }
 
   private static let status: Command = .client(
-    "status", "ask each replica for its state", options: Options(), parameters: [],
+    "status", "ask each replica for its state",
+    discussion: ["Exits with 1 if the condition of --member or --tolerates isn't met."],
+    options: Conditions(),
+    parameters: [
+      .option(
+        "member", \.member, .integer(0...UInt32.max), "require that this member votes and keeps up"),
+      .option(
+        "tolerates", \.tolerated, .integer(0...1_000),
+        "require that this many further members may fail"),
+    ],
     examples: [
       Example("witan client --cluster net status", "prints a line for each member"),
+      Example(
+        "witan client --cluster net status --member 2 --tolerates 1",
+        "succeeds if r2 votes, and one member may fail"),
       Example("witan client --cluster net status --json", "prints them as JSON Lines"),
     ]
-  ) { _, options, output in
+  ) { conditions, options, output in
     let client = try options.client(of: NoApplication.self)
     // Members that don't answer are a result, and not an error.
     let statuses = try ClientOptions().wait {
@@ -129,6 +156,9 @@ package enum ClientCommand {
     if Set(replicas.compactMap { statuses[$0]?["swift"]?.string }).count > 1 {
       output.line("The nodes run different versions of Swift, and may compute different states.")
     }
-    return statuses.isEmpty ? .environment : .success
+    guard !statuses.isEmpty else { return .environment }
+    guard let reason = conditions.unmet(by: health) else { return .success }
+    output.warning(reason)
+    return .bad
   }
 }
