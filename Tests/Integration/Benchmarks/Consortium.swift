@@ -60,13 +60,15 @@ enum Consortium {
       let clients = try clients(of: network(in: folder.path).genesis, at: peers(from: port))
       // Each client begins with a probe, and the first state is in memory until it is saved.
       _ = try run(StoreLoad(callers: clientCount, writes: clientCount), on: clients)
-      let capacity = try run(StoreLoad(callers: clientCount, seconds: 20), on: clients).steadyRate
+      let before = nodes.map(\.processorTime)
+      let full = try run(StoreLoad(callers: clientCount, seconds: 20), on: clients)
+      let time = zip(nodes.map(\.processorTime), before).map(-).reduce(0, +)
+      let capacity = full.steadyRate
 
-      let before = (time: nodes.map(\.processorTime), view: try view(of: clients[0]))
+      let firstView = try view(of: clients[0])
       let load = StoreLoad(callers: clientCount, rate: capacity / 2).forOneCycle
       let tally = try run(load, on: clients)
-      let time = zip(nodes.map(\.processorTime), before.time).map(-).reduce(0, +)
-      let changes = try view(of: clients[0]) - before.view
+      let changes = try view(of: clients[0]) - firstView
 
       var section = Section("Transfers in a consortium")
       section.add(
@@ -74,19 +76,20 @@ enum Consortium {
         Four nodes run the tutorial's bank with a million accounts. Each of 1,024 clients has its own key, and signs one transfer at a time to a
         random account. A transfer reads and writes both balances, and emits an event. After the capacity is measured, \(Double(StoreLoad.cycle).asCount) transfers
         arrive at half of that rate, which takes the state through one whole cycle of merges. A latency counts from the time at which its
-        transfer was due. The nodes and all clients share the machine's cores and one disk.
+        transfer was due. The nodes and all clients share the machine's cores and one disk. Blocks shrink until the cores are full, so the
+        latencies mostly show processes that wait for a core.
         """)
       let rows = [
         ["capacity, in transfers a second", capacity.asCount],
+        [
+          "each node's processor time for a transfer, at capacity",
+          (time / 4 / Double(full.latencies.count)).asTime,
+        ],
         ["the steady rate", (capacity / 2).asCount],
         ["median latency", tally.latency(0.5).asTime],
         ["99th percentile", tally.latency(0.99).asTime],
         ["99.9th percentile", tally.latency(0.999).asTime],
         ["the slowest transfer", tally.latency(1).asTime],
-        [
-          "each node's processor time for a transfer",
-          (time / 4 / Double(tally.latencies.count)).asTime,
-        ],
         ["changes of leader meanwhile", Human.count(Int(changes))],
       ]
       section.add(table: rows, "figure", "measured")

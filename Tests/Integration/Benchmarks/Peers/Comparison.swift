@@ -17,12 +17,13 @@ struct Comparison {
   }
 
   /// Bundles leave etcd with millions of revisions, and so come last.
-  private static let loads: KeyValuePairs = [
-    "median latency of one client": StoreLoad(callers: 1, seconds: 5),
-    "linearisable reads a second, 1,024 tasks": StoreLoad(isRead: true),
-    "writes a second, 1,024 tasks on one client": StoreLoad().forOneCycle,
-    "writes a second, 1,024 clients with their own keys": StoreLoad(hasOwnKeys: true),
-    "writes a second, 128 clients with bundles of 256": StoreLoad.bundles.forOneCycle,
+  /// `ratio` is what Witan has reached. It may not get worse by more than a tenth.
+  private static let loads: [(title: String, load: StoreLoad, ratio: Double)] = [
+    ("median latency of one client", StoreLoad(callers: 1, seconds: 5), 3.04),
+    ("linearisable reads a second, 1,024 tasks", StoreLoad(isRead: true), 2.26),
+    ("writes a second, 1,024 tasks on one client", StoreLoad().forOneCycle, 2.75),
+    ("writes a second, 1,024 clients with their own keys", StoreLoad(hasOwnKeys: true), 0.34),
+    ("writes a second, 128 clients with bundles of 256", StoreLoad.bundles.forOneCycle, 1.43),
   ]
 
   func table() throws -> Section {
@@ -42,7 +43,7 @@ struct Comparison {
       Witan's work of saving comes in waves. So each of its measurements with shared requests or bundles has \(Double(StoreLoad.cycle).asCount) writes, which is one whole
       cycle of merges, and ends when all of them are in a checkpoint. etcd's figure is the mean of a measurement before and one after Witan's.
       """)
-    let rows = try Self.loads.map { title, load in
+    let rows = try Self.loads.map { title, load, ratio in
       let isLatency = load.callers == 1
       let figures = try [
         measurementOfEtcd(load), measurementOfWitan(load), measurementOfEtcd(load),
@@ -53,6 +54,8 @@ struct Comparison {
       let row =
         [title] + sides.map { isLatency ? $0.asTime : $0.asCount } + [(sides[0] / sides[1]).asRatio]
       EntryPoint.warn(row.joined(separator: "  "))
+      section.check(
+        title, sides[0] / sides[1], isIn: isLatency ? 0...ratio * 1.1 : ratio * 0.9 ... .infinity)
       return row
     }
     section.add(table: rows, "load", "Witan", "etcd", "Witan ÷ etcd")

@@ -41,8 +41,9 @@ enum Limits {
     let rows = try loads.map { name, load in
       var load = load
       (load.keys, load.seconds) = (8_192, 12)
+      // With fewer callers, requests don't wait long enough to be refused.
       var bearable = load
-      bearable.callers /= 4
+      if load.bundle > 1 { bearable.callers /= 4 }
       let capacity = try probe.run(bearable).tally.steadyRate
       load.rate = 2 * capacity
       let costs = try probe.run(load)
@@ -57,8 +58,8 @@ enum Limits {
     }
     section.add(
       """
-      The capacity is measured with a quarter of these clients. Then requests arrive twice as fast, for 8,192 keys. Each client has one request
-      in progress, and a write has \(StoreLoad.payload.asBytes).
+      The capacity is measured with the same clients, or with a quarter of those that send bundles. Then requests arrive twice as fast, for
+      8,192 keys. Each client has one request in progress, and a write has \(StoreLoad.payload.asBytes).
       """)
     section.add(
       table: rows, "load", "carried ÷ capacity", "a node receives for a write",
