@@ -31,7 +31,10 @@ struct Caller {
 extension [Caller] {
   /// Returns the calls of each client. The honest ones begin calls for the time `span`, and the run
   /// goes on until those have ended. Attacks never end.
-  func run(in scenario: Scenario, for span: Micros, watching watch: Watch = [], observe: (Observation) -> Void = { _ in })
+  func run(
+    in scenario: Scenario, for span: Micros, watching watch: Watch = [],
+    observe: (Observation) -> Void = { _ in }
+  )
     throws -> [[Caller.Call]]
   {
     var scenario = scenario

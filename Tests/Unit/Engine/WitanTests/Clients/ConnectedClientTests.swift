@@ -291,7 +291,7 @@ struct ConnectedClientTests {
           client.cluster.request(1, by: 100 + next.rawValue, expiry: next.advanced(by: 100)))
         client.cluster.run()
       }
-      try client.run(for: .seconds(60))
+      try client.run(for: .seconds(61))
       try client.handle(.call(put(2, UInt8(tag)), tag: tag))
       #expect(
         try client.wait(for: tag) == (tag == 1 ? [] : [1], SequenceNumber(13 * tag)))
