@@ -168,7 +168,7 @@ def new_key():
 def lost_disk():
     r2.run("systemctl stop witan; rm --recursive data; witan node init --data again")
     r2.is_refused("witan node run --config config --data again", "has run in this network")
-    with within(20, "a rejoining"):
+    with within(120, "a rejoining"):
         r2.run(page("A disk is lost"))
 
 

@@ -75,7 +75,7 @@ extension Engine {
     add(.rebase(record.summary))
     feed(.saved(record))
     statistics.recordSaveWait(isWaiting: replica.awaitsSaves, at: now.uptime)
-    if lastAwaitedBlock > sequence { assessNeedForBlock() }
+    if sessions.governance.plannedEnd > sequence { assessNeedForBlock() }
   }
 
   // MARK: Empty blocks
@@ -85,20 +85,15 @@ extension Engine {
     replica.proposer.demand.needsBlock = false
   }
 
-  /// The last block that must be decided before a change of the network takes effect, or to
-  /// fast-forward for a rejoining member. An idle leader proposes empty blocks up to this one
-  /// without waiting for each decision, which would take minutes between continents.
-  private var lastAwaitedBlock: SequenceNumber {
-    max(sessions.governance.plannedEnd, replica.lastFastForwardBlock)
-  }
-
   /// Tells the replica whether a block is due even without requests. This is called on each tick of
-  /// the status timer, which limits the rate of empty blocks, except up to `lastAwaitedBlock`.
+  /// the status timer, which limits the rate of empty blocks. Those before a change of the network
+  /// are exempt, because waiting for each decision would take minutes between continents.
   mutating func assessNeedForBlock() {
     var demand = replica.proposer.demand
     demand.needsBlock = emptyBlocks.isDue(
       for: replica, under: sessions.governance, jobs: stateJobs, at: now)
-    demand.lastEmptyBlock = demand.needsBlock && demand.ready == 0 ? lastAwaitedBlock : 0
+    demand.lastEmptyBlock =
+      demand.needsBlock && demand.ready == 0 ? sessions.governance.plannedEnd : 0
     if demand != replica.proposer.demand { feed(.demand(demand)) }
   }
 

@@ -80,7 +80,6 @@ extension Replica {
     // sources (the nodes configured to feed it blocks) would answer it then, so subscribe there
     // too.
     if isRegular, !following.sources.isEmpty, !hearsQuorum { beginFeedRound(into: &effects) }
-    endTurnForRejoining(into: &effects)
     if let split = checkpoints.findSplit(savedBefore: now - pacemaker.viewTimeout, members: members)
     {
       effects.report(.split(split))

@@ -197,7 +197,7 @@ public struct Replica: Sendable {
     checkpoints.beginEpoch(peers: members.count)
     early = EarlyMessages(peers: members.count, parameters: parameters)
     allowances = PeerAllowances(peers: members.count + 1)
-    standings.beginEpoch(of: members)
+    standings.beginEpoch()
     transfer.forgetPeers()
     pacemaker.beginEpoch(of: members, parameters: parameters)
   }

@@ -48,22 +48,6 @@ struct EpochBoundaryTests {
     }
   }
 
-  @Test func `a member gets a fast-forward three times, however many epochs begin`() throws {
-    let first = try ManualCluster { $0.certificationDelay = .milliseconds(10) }[0]
-    property { draw in
-      var replica = first
-      var effects = Effects()
-      var fastForwards = 0
-      for standing in (0..<8).flatMap({ _ in [StatusBody.Standing.rejoining, .voting] }) {
-        if draw.chance(0.5) { replica.standings.beginEpoch(of: replica.members) }
-        let body = StatusBody(isChangingView: false, stable: 0, held: 0, standing: standing)
-        replica.record(network.seal(.status, body, at: 0, by: 3), of: Seat(3), into: &effects)
-        if replica.lastFastForwardBlock > 0 { fastForwards += 1 }
-      }
-      #expect(fastForwards == 3)
-    }
-  }
-
   @Test func `a request stays in the lanes of all its senders`() throws {
     var cluster = try ManualCluster()
     let request = cluster.request(1)
