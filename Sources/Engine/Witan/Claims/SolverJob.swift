@@ -1,20 +1,29 @@
 /// A claim that a node has to judge for its host.
 @_documentation(visibility: internal)
 public struct SolverJob: Sendable {
+  enum Attempt: Sendable {
+    /// A first attempt with a short time limit. If it reaches that, the claim gets a second one.
+    case short
+    case second
+    /// A first attempt with the claim's whole time limit.
+    case only
+  }
+
   /// The time limit of a short attempt. Most claims need a few milliseconds.
   package static let shortTime = Micros.milliseconds(100)
   /// The fewest workers of a node: one for short attempts, and one for the others.
   package static let fewestWorkers = 2
 
   public let claim: any Provable
-  /// Whether this is a short attempt. If it reaches its time limit, the claim gets another job.
-  package let isShort: Bool
+  let attempt: Attempt
   let digest: Digest
   /// The request or block that waits for the ruling.
   let subject: Digest?
   /// The senders that are charged for the solver's time.
   let senders: [Sender]
   var began: Micros = 0
+
+  package var isShort: Bool { attempt == .short }
 
   /// The processor time after which the node stops the solver, and reports `.rejected(.timedOut)`.
   public var timeLimit: Duration { Duration(isShort ? Self.shortTime : claim.timeLimit) }

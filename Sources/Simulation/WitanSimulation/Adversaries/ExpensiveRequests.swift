@@ -179,8 +179,8 @@ struct RequestCopier: Adversary {
   }
 
   private mutating func deliver(_ copies: [Request], _ context: inout AdversaryContext) {
-    // Members refuse an address as busy once its oldest request has waited for `longWait`. Switch
-    // to the next address at that interval, to stay ahead of the refusals.
+    // Members refuse requests that have waited for long behind others of their address. Change the
+    // address often enough to stay ahead of those refusals.
     let step = context.now.rawValue / AdmissionLimits.longWait.rawValue
     let address = UInt32(step % UInt64(requests.addresses))
     for _ in 0..<Self.backlog {

@@ -28,6 +28,7 @@ struct MempoolTests {
     var mempool = Mempool()
     let copied = request(1, of: 1)
     add(1, from: 666, to: &mempool)
+    #expect(mempool.shed(afterServing: [.address(666)], at: .seconds(1)).isEmpty)
     #expect(mempool.addCopy(of: copied, from: .address(1), at: .seconds(1)) == [])
     #expect(mempool.addCopy(of: copied, from: .address(1), at: .seconds(1)) == nil)
     // The client's own copy hasn't waited as long as the first one.
@@ -38,14 +39,14 @@ struct MempoolTests {
     #expect(!mempool.isCharged)
   }
 
-  @Test(arguments: [8, 9] as [UInt64])
-  func `an unserved sender is refused only beside more than eight addresses`(addresses: UInt64) {
+  @Test(arguments: [64, 65] as [UInt64])
+  func `an unserved sender is refused only beside more than 64 addresses`(addresses: UInt64) {
     var mempool = Mempool()
     for address in 1...addresses { add(address, from: address, to: &mempool) }
     add(99, from: addresses, to: &mempool)
     _ = mempool.recordProposed([request(99, of: 99).digest], at: .seconds(2))
     let refused = (0..<20).flatMap { _ in mempool.shed(afterServing: [], at: .seconds(2)) }
-    #expect(refused.count == (addresses > 8 ? 9 : 0))
+    #expect(refused.count == (addresses > 64 ? 65 : 0))
   }
 
   @Test(arguments: [8, 200_000])
@@ -61,17 +62,18 @@ struct MempoolTests {
     #expect(!mempool.add(directive, from: .address(1), at: 0).contains(directive))
   }
 
-  @Test func `a sender's backlog refuses its new requests, and later its old ones`() {
+  @Test func `a request is refused after two seconds behind backlogs, and not behind single calls`()
+  {
     var mempool = Mempool()
-    func shed(at now: Micros) -> [UInt64] {
-      mempool.shed(afterServing: [.address(1)], at: now).map(\.number)
+    func shed(afterServing address: UInt64, at seconds: UInt64) -> [UInt64] {
+      mempool.shed(afterServing: [.address(address)], at: .seconds(seconds)).map(\.number)
     }
     for number in UInt64(1)...2 { add(number, from: number, to: &mempool) }
-    #expect(shed(at: .seconds(1)) == [])
-    #expect(add(3, from: 1, at: .seconds(1), to: &mempool) == [3])
-    #expect(add(4, from: 2, at: .seconds(1), to: &mempool) == [])
-    #expect(shed(at: .seconds(2)) == [1], "the other sender has had no turn")
-    #expect(add(5, from: 1, at: .seconds(2), to: &mempool) == [])
+    for second in UInt64(1)...5 { #expect(shed(afterServing: 99, at: second) == []) }
+    #expect(shed(afterServing: 1, at: 6) == [])
+    #expect(add(3, from: 1, at: .seconds(6), to: &mempool) == [])
+    #expect(shed(afterServing: 1, at: 7) == [1], "the other sender has had no turn")
+    #expect(shed(afterServing: 1, at: 8) == [3])
   }
 
   @Test func `many small operations count with their memory`() {
