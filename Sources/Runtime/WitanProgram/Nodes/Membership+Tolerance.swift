@@ -23,6 +23,7 @@ extension Membership {
   var toleranceFacts: [Fact] {
     [
       Fact("faultyTolerated", .count(toleratedFaults), "tolerated faults"),
+      Fact("longestFaultyRun", .count(longestFaultyRun), "faulty leaders in a row"),
       Fact(
         "faultWarning", .optional(faultWarning, JSON.string), faultWarning == nil ? nil : "warning",
         faultWarning ?? "", .bad),

@@ -56,7 +56,7 @@ struct WithheldBlockTests {
   }
 
   /// r0 and eight light members are faulty. Only r2 is locked on r0's blocks. The light members show the
-  /// same locks to r1, the next leader, and serve no block.
+  /// same locks to r3, the next leader, and serve no block.
   // Red if a leader asks a fixed number of the members that show a lock in each round.
   @Test("Light members that claim to have a block don't hide the member that has it")
   func falseHolders() throws {
@@ -68,16 +68,18 @@ struct WithheldBlockTests {
     let blocks = cluster.blocks(1...9, client: 9)
     for block in blocks { cluster.send(cluster.propose(block, by: 0), to: 2) }
     cluster.run()
-    for block in blocks { cluster.send(cluster.prepare(block, by: 3), to: 2) }
+    for block in blocks { cluster.send(cluster.prepare(block, by: 1), to: 2) }
     cluster.run()
     let locks = cluster[2].locks
-    try #require(locks.count == 9 && cluster.members.leader(of: 1).index == 1)
+    try #require(locks.count == 9 && cluster.members.leader(of: 1).index == 3)
     for index in light {
-      cluster.send(.viewChange(cluster.viewChange(to: 1, by: index, locks: locks)), to: 1)
+      cluster.send(.viewChange(cluster.viewChange(to: 1, by: index, locks: locks)), to: 3)
     }
     for index in 1...3 { cluster.suspectLeader(at: index) }
+    cluster.elapse(.milliseconds(150))
+    #expect(cluster[3].view == 1 && cluster[3].phase == .active, "before the time-out")
     cluster.elapse(.seconds(1))
-    #expect(cluster.haveExecuted(9, [1, 2, 3]) && cluster[1].view == 1)
+    #expect(cluster.haveExecuted(9, [1, 2, 3]))
   }
 
   /// r0 proposes blocks to r2, r3 and r4, and r1 prepares them only towards r2, which locks them.

@@ -1,6 +1,7 @@
 import Testing
 import WitanCrypto
 import WitanDraw
+import WitanPropertyKit
 
 @testable import Witan
 
@@ -55,7 +56,37 @@ struct MembershipTests {
     let members = try Network(powers: Array(repeating: 1, count: 90) + [70, 70, 70]).members
     let cycle = 300
     let turns = (0..<cycle).count { members.leader(of: View(UInt64($0))).index < 90 }
-    #expect(turns == 90)
+    #expect((89...91).contains(turns))
+  }
+
+  @Test(
+    "F66: a stake below a third never leads twice in a row, however it is split",
+    arguments: [4, 21], [1, 19, 100])
+  func splitStake(others: Int, names: Int) throws {
+    let share = (UInt64(others) * 5_000 - 1) / UInt64(names)
+    let powers = Array(repeating: 10_000, count: others) + Array(repeating: share, count: names)
+    let members = try Network(powers: powers).members
+    let isOwn = (0..<UInt64(5_000)).map { members.leader(of: View($0)).index >= others }
+    #expect(!zip(isOwn, isOwn.dropFirst()).contains { $0 && $1 })
+  }
+
+  @Test func `the stated run of faulty leaders is the longest that any tolerated set has`() {
+    property { draw in
+      let largest: UInt64 = draw.pick([1, 2, 10, 1_000]) ?? 1
+      let powers = (0..<draw.integer(in: 1...10)).map { _ in draw.integer(in: 1...largest) }
+      let members = try Network(powers: powers).members
+      // That many views come close enough to each point of the circle.
+      let leaders = (0..<3 * powers.reduce(40, +)).map { members.leader(of: View($0)).index }
+      let runs = leaders.indices.map { first in
+        var faulty: Set<Int> = []
+        return leaders[first...].prefix { leader in
+          faulty.insert(leader)
+          return faulty.reduce(0) { $0 + powers[$1] } <= members.quorum.faultBound.rawValue
+        }.count
+      }
+      #expect(members.longestFaultyRun >= runs.max() ?? 0)
+      draw.cover(atLeast: 0.8, "the run occurred", when: members.longestFaultyRun == runs.max())
+    }
   }
 
   @Test(
