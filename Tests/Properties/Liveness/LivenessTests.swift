@@ -45,6 +45,15 @@ import WitanSimulation
     }
   }
 
+  @Test(.cases(12)) func `the reference consortium serves its clients`() {
+    property { draw in
+      let trial = try draw.trial(of: .scenarios(.consortium))
+      #expect(trial.reached.contains(.settled))
+      draw.cover(atLeast: 0.3, "a claim was proved", when: trial.reached.contains(.claimProved))
+      draw.cover(atLeast: 0.3, "the view changed", when: trial.reached.contains(.viewOpened))
+    }
+  }
+
   @Test(.cases(20)) func `each leader that censors a client delays it by at most one turn`() {
     property { draw in
       var scenario = Scenario()

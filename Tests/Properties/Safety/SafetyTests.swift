@@ -49,6 +49,15 @@ import WitanProofs
     }
   }
 
+  @Test(.cases(12)) func `the members of the reference consortium agree`() {
+    property { draw in
+      let trial = try draw.trial(of: .scenarios(.consortium))
+      #expect(Set(trial.run.proofs.map(\.culprit)).isSubset(of: trial.run.culprits.map(\.name)))
+      draw.cover(
+        atLeast: 0.2, "a Byzantine replica acted", when: trial.reached.contains(.byzantineAct))
+    }
+  }
+
   /// The case for which the view change exists: correct members have locked different blocks at one
   /// height, and the new leader must choose the later one.
   @Test(.cases(24)) func `correct members agree although they have locked rival blocks`() {

@@ -37,6 +37,22 @@ judge real
 
 adversary equivocating-leader on 0
 `,
+  'Consortium': `# Seven organisations, far apart. One member is down, and another one lies.
+# Three gateways make small calls, and two outside clients expensive ones.
+replicas 7
+blocks 60
+clients 14
+gateways 4,4,4
+operations 100
+unit-times 150us
+judge simulated
+solver-time lognormal:50ms,2.5
+latency uniform:40ms..150ms
+loss 0.01
+
+0s.. crash 2
+adversary censoring-leader on 0
+`,
   'Fork to shrink': `# Two of four replicas are Byzantine: one more than is tolerated.
 replicas 4
 blocks 10

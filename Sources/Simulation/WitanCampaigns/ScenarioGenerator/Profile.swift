@@ -19,6 +19,9 @@ public enum Profile: String, CaseIterable, Sendable {
   case strategies
   /// Changes of the network, upgrades, bugs and operators' mistakes.
   case operations
+  /// The reference consortium, in which one member is down and another lies or restarts: see
+  /// `Scenario.consortium`.
+  case consortium
   /// More Byzantine replicas than the fault bound, so that the checkers must find violations.
   case canary
   /// Forks by members that weigh between f + 1 and 2f, which an audit must convict.
@@ -26,6 +29,9 @@ public enum Profile: String, CaseIterable, Sendable {
 
   /// Whether its scenarios have more Byzantine replicas than the fault bound.
   public var exceedsFaultBound: Bool { self == .canary || self == .forks }
+
+  /// Whether its scenarios fix the number of replicas and the loss, so that callers can't.
+  package var choosesClusters: Bool { self == .forks || self == .consortium }
 
   /// The probability that a scenario has a feature.
   func share(of feature: Feature) -> Double {
@@ -46,6 +52,15 @@ public enum Profile: String, CaseIterable, Sendable {
       case .realSignatures, .judgedClaims, .followers: 0
       case .otherApplication: 0.02
       default: feature.usualShare / 2
+      }
+    case .consortium:
+      switch feature {
+      case .manyReplicas, .manyClients, .jitter, .loss, .death, .slowSyncs, .slowWork,
+        .provedRequests:
+        1
+      case .adversary: 0.7
+      case .crash, .crashBetweenActions: 0.2
+      default: 0
       }
     case .forks:
       switch feature {
@@ -120,6 +135,11 @@ public enum Profile: String, CaseIterable, Sendable {
         "flooding-peer", "stale-replays", "view-change-storm", "censoring-leader", "slow-leader",
         "slow-blocks", "request-copier",
       ]
+    // The members don't change, and a flood would use up the scenario's events.
+    case .consortium:
+      Adversaries.all.map(\.name).filter {
+        ![Adversaries.formerMember, Adversaries.epochChurner, Adversaries.flooder].contains($0)
+      }
     case .canary: ["equivocating-leader", "double-voter", Adversaries.twin]
     case .default, .byzantine, .partition, .crash: Adversaries.all.map(\.name)
     }

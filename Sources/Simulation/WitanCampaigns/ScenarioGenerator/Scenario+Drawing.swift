@@ -25,9 +25,13 @@ extension Scenario {
   private init(_ space: ScenarioSpace, _ catalogue: Catalogue, _ draw: inout Draw) {
     let profile = space.profile
     var draft = ScenarioDraft(space, catalogue, &draw)
-    guard profile != .forks else {
-      draft.drawFork(&draw)
-      draft.drawCosts(&draw)
+    guard !profile.choosesClusters else {
+      if profile == .forks {
+        draft.drawFork(&draw)
+        draft.drawCosts(&draw)
+      } else {
+        draft.drawConsortium(&draw)
+      }
       self = draft.scenario
       return
     }

@@ -27,7 +27,7 @@ package struct ScenarioSpace: Hashable, Sendable {
     _ profile: Profile = .default, replicas: Int? = nil, faulty: Int? = nil,
     loss: ClosedRange<Double>? = nil
   ) throws(Diagnostic) {
-    if profile == .forks && (replicas != nil || loss != nil)
+    if profile.choosesClusters && (replicas != nil || faulty != nil || loss != nil)
       || profile.exceedsFaultBound && faulty != nil
     {
       throw Diagnostic(

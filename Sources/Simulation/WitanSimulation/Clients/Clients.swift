@@ -34,16 +34,16 @@ package struct Clients: RandomAccessCollection, Sendable {
   private let scheme: SignatureScheme
   private let firstTime: Micros
   private var restarts = 0
-  /// The number of clients at each network address. They share their connections, and so have one
+  /// The address of each client. Clients at one address share their connections, and so have one
   /// send window, which limits their bytes in flight.
-  private let perAddress: Int
+  private let addresses: [Int]
   private var windows: [Int: SendWindow<Int>] = [:]
 
   init(
     _ signers: [Signer], of application: ApplicationSettings, genesis: Genesis,
-    scheme: SignatureScheme, firstNumber: UInt64, firstTime: Micros, perAddress: Int
+    scheme: SignatureScheme, firstNumber: UInt64, firstTime: Micros, addresses: [Int]
   ) {
-    self.perAddress = perAddress
+    self.addresses = addresses
     self.firstTime = firstTime
     self.application = application
     self.genesis = genesis
@@ -95,7 +95,7 @@ package struct Clients: RandomAccessCollection, Sendable {
     if case .call(let call, let tag, _) = event {
       fabric.emit(.clients, fabric.names.count + client, .called(call, tag: tag))
     }
-    let address = client / perAddress
+    let address = addresses[client]
     windows[address, default: SendWindow()].prepare(&all[client].engine, of: client)
     pass(event, to: client, on: &fabric)
     while let next = windows[address]?.next() {
@@ -108,7 +108,7 @@ package struct Clients: RandomAccessCollection, Sendable {
     all[client].engine.handle(
       event, at: Moment(fabric.now, timeOfDay: Timestamp(firstTime + fabric.now)))
     while let action = all[client].engine.next() { perform(action, of: client, on: &fabric) }
-    windows[client / perAddress, default: SendWindow()].update(client, with: all[client].engine)
+    windows[addresses[client], default: SendWindow()].update(client, with: all[client].engine)
     // Schedule the timer only if it is due before the one that is already set. A timer that fires
     // too early is harmless: the engine finds nothing to do, and the timer is set again.
     guard let due = all[client].engine.timerDueMicros, due < all[client].timerDue ?? Micros(.max)

@@ -40,8 +40,8 @@ extension Cluster {
     /// The execution time that each unit of a block's cost adds, by replica: see
     /// ``Scenario/unitTimes``.
     package var unitTimes: [Micros] = []
-    /// The number of consecutive clients that share one network address.
-    package var clientsPerAddress = 1
+    /// The sizes of the groups of clients that share one address: see ``Scenario/gateways``.
+    package var gateways: [Int] = []
     package var solverTime: Distribution?
     /// How many times as long each replica's solver needs: see ``Scenario/solverSlowness``.
     package var solverSlowness: [Int] = []
@@ -119,6 +119,13 @@ extension Cluster {
 
     /// The signing keys at these indices. Replicas come first, then clients, then administrators.
     func signers(_ indices: Range<Int>) -> [Signer] { indices.compactMap { keys[$0] } }
+
+    /// For each client, the index of the first client at its address.
+    var addresses: [Int] {
+      var addresses: [Int] = []
+      for size in gateways { addresses += repeatElement(addresses.count, count: size) }
+      return (0..<clients).map { $0 < addresses.count ? addresses[$0] : $0 }
+    }
 
     /// The time that a replica needs to execute one unit of a block's cost.
     func unitTime(of replica: ReplicaID) -> Micros {

@@ -66,10 +66,11 @@ package struct Cluster: Sendable {
     clients = Clients(
       callers, of: application.settings, genesis: genesis, scheme: scheme,
       firstNumber: configuration.successor == nil ? 1 : 1 << 62,
-      firstTime: configuration.origin.time, perAddress: configuration.clientsPerAddress)
+      firstTime: configuration.origin.time, addresses: configuration.addresses)
     faultPlan = FaultPlan(draw: draw)
     environment = Environment(
       configuration: configuration, genesis: genesis, scheme: scheme,
+      addresses: configuration.addresses,
       fabric: Fabric(configuration, draw: draw), checker: StepChecker(genesis, scheme: scheme))
     for (index, name) in fabric.names.enumerated() {
       let machine = try Machine(

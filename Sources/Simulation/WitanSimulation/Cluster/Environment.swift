@@ -6,6 +6,8 @@ struct Environment: Sendable {
   var configuration: Cluster.Configuration
   let genesis: Genesis
   let scheme: SignatureScheme
+  /// For each client, the index of the first client at its address.
+  let addresses: [Int]
 
   var fabric: Fabric
   var checker: StepChecker

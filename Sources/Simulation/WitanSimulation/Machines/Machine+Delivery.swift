@@ -118,7 +118,7 @@ extension Machine {
     }
     if environment.fabric.clients.contains(sender) {
       let client = sender - environment.fabric.clients.lowerBound
-      let address = sender - client % environment.configuration.clientsPerAddress
+      let address = environment.fabric.clients.lowerBound + environment.addresses[client]
       queue(.clientJoined(UInt64(sender), address: UInt64(address)), on: &environment.fabric)
     }
     queue(

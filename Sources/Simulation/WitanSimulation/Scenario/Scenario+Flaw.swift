@@ -11,6 +11,11 @@ extension Scenario {
       return Diagnostic(
         ["weights"], "there \(verb) \(count) for \(replicas) replicas", remedy: "give one for each")
     }
+    if case let users = gateways.reduce(0, +), users > clients {
+      return Diagnostic(
+        ["gateways", "clients"], "the gateways have \(users) users, but clients is \(clients)",
+        remedy: "set clients to at least \(users)")
+    }
     if judge == .real && application.isStore || judge != .none && !application.isBuiltIn {
       return Diagnostic(
         ["judge", "application"], "the \(application.name) application has no claims",

@@ -254,7 +254,7 @@ final class ApplicationAttacker<App: ReplicatedApplication>: Sendable {
   }
 
   private func drawScenario(_ seed: inout Draw) -> [UInt8] {
-    let profile = seed.pick([Profile.default, .byzantine, .crash]) ?? .default
+    let profile = seed.pick(checks.profiles) ?? .default
     var scenario = Scenario(drawing: &seed, profile: profile, in: catalogue())
     scenario.clients = max(scenario.clients, clients.count)
     scenario.certificationDelay = Micros(Parameters().certificationDelay)

@@ -102,6 +102,12 @@ public struct Check<App: ReplicatedApplication>: Sendable {
     Self { $0.adversaries.append(Adversaries.Behaviour(name, adversary)) }
   }
 
+  /// The kinds of cluster in which the application runs. Without this, they are `.default`,
+  /// `.byzantine`, `.crash` and `.consortium`.
+  public static func profiles(_ first: Profile, _ others: Profile...) -> Self {
+    Self { $0.profiles = [first] + others }
+  }
+
   /// A condition for each scenario.
   public static func condition(_ condition: some NetworkCondition) -> Self {
     Self { $0.conditions.append(condition) }
@@ -127,6 +133,7 @@ struct Checks<App: ReplicatedApplication>: Sendable {
   var examples: [App.Command] = []
   var adversaries: [Adversaries.Behaviour] = []
   var conditions: [any NetworkCondition] = []
+  var profiles: [Profile] = [.default, .byzantine, .crash, .consortium]
   let verdicts = ClaimVerdicts()
 }
 

@@ -4,7 +4,8 @@ import WitanTesting
 import WitanText
 
 struct ScenarioSpaceTests {
-  @Test(arguments: Profile.allCases.filter { !$0.exceedsFaultBound }, [0, 3])
+  @Test(
+    arguments: Profile.allCases.filter { !$0.exceedsFaultBound && !$0.choosesClusters }, [0, 3])
   func `each scenario meets the constraints`(_ profile: Profile, faulty: Int) throws {
     let space = try ScenarioSpace(profile, replicas: 10, faulty: faulty, loss: 0.05...0.2)
     for scenario in (1...40).map({ space.scenario(seed: $0) }) {

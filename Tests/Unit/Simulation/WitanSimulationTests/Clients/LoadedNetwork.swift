@@ -57,7 +57,7 @@ struct LoadedNetwork {
     configuration.queryTime = .uniform(low: 100, high: 10_000)
     configuration.solverTime = .uniform(low: 10_000, high: 50_000)
     configuration.clients = addresses * keys + 2
-    configuration.clientsPerAddress = keys
+    configuration.gateways = Array(repeating: keys, count: addresses) + [min(2, keys)]
     adjust(&configuration)
     cluster = try Cluster(configuration)
     self.addresses = addresses

@@ -1,0 +1,40 @@
+import Witan
+import WitanDraw
+import WitanSimulation
+
+extension ScenarioDraft {
+  /// The reference consortium, in which a second member lies or restarts.
+  mutating func drawConsortium(_ draw: inout Draw) {
+    // A scenario lasts only a few turns, so the two members are often among the first leaders.
+    let order = draw.shuffled(0..<(draw.chance(0.6) ? 3 : 7))
+    scenario = .consortium(down: order[0], usersPerGateway: draw.integer(in: 2...4))
+    scenario.seed = 1 + draw.choice(upTo: 999_999)
+    scenario.eventLimit = 40_000
+    if has(.adversary), let name = draw.pick(profile.adversaries) {
+      scenario.adversaries = [AdversaryRole(name, machines: [order[1]])]
+    } else {
+      drawRestarts(of: order[1], &draw)
+    }
+    drawApplication(&draw)
+    drawCustomAdversaries(&draw)
+    guard isCustom else { return }
+    // A user's application has its own claims, and needs checkpoints within its short run.
+    scenario.judge = .none
+    scenario.checkpoint = 4
+    scenario.window = 8
+    scenario.blocks = 8
+    scenario.eventLimit = nil
+  }
+
+  /// Half of the restarts follow a power failure in the middle of a step.
+  private mutating func drawRestarts(of machine: Int, _ draw: inout Draw) {
+    var time: Micros = 0
+    for _ in 0..<draw.integer(in: 1...3) {
+      let begins = time + .milliseconds(draw.integer(in: 100...5_000))
+      time = begins + .milliseconds(draw.integer(in: 100...8_000))
+      let actions = draw.chance(0.5) ? draw.integer(in: 1...8) as Int : nil
+      scenario.faults.append(
+        Fault(.crash([machine], afterActions: actions), from: begins, until: time))
+    }
+  }
+}
