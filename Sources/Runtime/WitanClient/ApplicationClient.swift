@@ -27,7 +27,7 @@ public final class ApplicationClient<App: ReplicatedApplication>: Sendable {
   /// Two clients must not use the same `key` at the same time.
   public convenience init(
     genesis: Genesis, from checkpoint: TrustedCheckpoint? = nil, peers: [ReplicaID: Address],
-    key: Ed25519.SecretKey, timeout: Duration = .seconds(60),
+    key: Ed25519.SecretKey, timeout: Duration = .seconds(120),
     settings: ClientSettings = ClientSettings(),
     log: @escaping LogFunction = { _, _ in }
   ) throws {
@@ -42,7 +42,7 @@ public final class ApplicationClient<App: ReplicatedApplication>: Sendable {
   /// its error. As after a time-out, a command that was signed before may still be executed.
   public convenience init(
     genesis: Genesis, from checkpoint: TrustedCheckpoint? = nil, peers: [ReplicaID: Address],
-    key: PublicKey, timeout: Duration = .seconds(60), settings: ClientSettings = ClientSettings(),
+    key: PublicKey, timeout: Duration = .seconds(120), settings: ClientSettings = ClientSettings(),
     log: @escaping LogFunction = { _, _ in },
     signingWith sign: @escaping @Sendable ([UInt8]) throws -> [UInt8]
   ) throws {
@@ -64,7 +64,7 @@ public final class ApplicationClient<App: ReplicatedApplication>: Sendable {
   }
 
   package convenience init(key: Ed25519.SecretKey, on link: SharedLink) throws {
-    try self.init(key: ClientKey(key), over: link, timeout: .seconds(60))
+    try self.init(key: ClientKey(key), over: link, timeout: .seconds(120))
   }
 
   /// A client with another key, and the connections, thread and settings of an existing one.

@@ -17,7 +17,7 @@ import WitanText
 @discardableResult
 public func withLocalNetwork<App, Value>(
   _ application: App, nodes count: Int = 4, parameters: NetworkParameters = NetworkParameters(),
-  timeout: Duration = .seconds(60), isolation: isolated (any Actor)? = #isolation,
+  timeout: Duration = .seconds(120), isolation: isolated (any Actor)? = #isolation,
   _ body: (LocalNetwork<App>) async throws -> Value
 ) async throws -> Value {
   let parent = witan_getenv("TMPDIR").map { String(cString: $0) } ?? "/tmp"

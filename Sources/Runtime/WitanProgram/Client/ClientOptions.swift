@@ -11,7 +11,7 @@ package struct ClientOptions: Sendable {
   package var key: String?
   var checkpoint: String?
   var trustDays: UInt64?
-  package var timeout: Micros = .seconds(60)
+  package var timeout: Micros = .seconds(120)
 
   package init(key: String? = nil) { self.key = key }
 
