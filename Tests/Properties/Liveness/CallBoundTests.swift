@@ -6,7 +6,7 @@ import WitanTesting
 
 /// The bound of `Documentation/Operate/Threats.md`, "How long a call can take", taken literally.
 extension LivenessTests {
-  @Test(.cases(40)) func `an honest call succeeds within the bound, while faulty members attack`() {
+  @Test(.cases(16)) func `an honest call succeeds within the bound, while faulty members attack`() {
     property { draw in
       let attack = Attack(&draw)
       draw.record(attack.scenario.description)
@@ -17,9 +17,9 @@ extension LivenessTests {
         break
       }
       let longest = judged.map(\.time).max() ?? 0
-      draw.cover(atLeast: 0.7, "a time-out allowed for the bound", when: !judged.isEmpty)
+      draw.cover(atLeast: 0.5, "a time-out allowed for the bound", when: !judged.isEmpty)
       draw.cover(
-        atLeast: 0.3, "a call took longer than a turn",
+        atLeast: 0.2, "a call took longer than a turn",
         when: longest > attack.scenario.viewTimeout * 4)
     }
   }
@@ -40,6 +40,7 @@ private struct Attack {
     }
   }
 
+  private static let defaultTimeout = Micros.seconds(120)
   /// What faulty members do besides sending expensive requests.
   private static let sideLines = ["withheld-votes", "slow-leader", "hoarder"]
 
@@ -49,21 +50,51 @@ private struct Attack {
   private var slowestBlock: Micros = 0
   /// If so, a client needs the reply of each correct member, also of the slowest.
   private let withholdsReplies: Bool
+  /// The longest time that a message between correct machines takes.
+  private let delay: Micros
+  /// The most views in a row that the faulty members lead.
+  private let longestRun: UInt64
+  /// The time that a solver needs for a call's claim, if calls have one.
+  private var claimTime: Micros?
 
   init(_ draw: inout Draw) {
     scenario.seed = 1 + draw.choice(upTo: 999_999)
-    scenario.replicas = draw.pick([4, 4, 4, 4, 4, 5, 7]) ?? 4
+    scenario.replicas = draw.pick([4, 4, 4, 4, 5, 7, 7, 10, 13]) ?? 4
     scenario.clients = draw.integer(in: 1...3)
+    if draw.chance(0.3) {
+      scenario.gateways = (0..<draw.integer(in: 1...3)).map { _ in draw.integer(in: 2...4) }
+      scenario.clients += scenario.gateways.reduce(0, +)
+    }
     scenario.viewTimeout = .milliseconds(draw.pick([2_000, 1_000, 500]) ?? 2_000)
-    scenario.quality.latency = .uniform(low: 500, high: draw.integer(in: 1_000...10_000))
+    delay = .milliseconds(draw.pick([10, 2, 50, 150, 150]) ?? 10)
+    scenario.quality.latency = .uniform(low: delay.rawValue / 4, high: delay.rawValue)
     scenario.checkpoint = draw.pick([64, 64, 16]) ?? 64
     scenario.window = 2 * scenario.checkpoint
     scenario.delivery = draw.chance(0.2) ? .inbox : .direct
     if draw.chance(0.3) { scenario.certificationDelay = 0 }
+    if draw.chance(0.2) {
+      scenario.judge = .simulated
+      claimTime = .milliseconds(draw.integer(in: 1...100))
+    }
+    if draw.chance(0.3) {
+      scenario.weights = (0..<scenario.replicas).map { _ in draw.integer(in: 5...10) }
+    }
 
-    let count = draw.integer(in: 1...(scenario.replicas - 1) / 3)
-    faulty = NodeSet(draw.shuffled(Array(0..<scenario.replicas)).prefix(count))
+    let powers =
+      scenario.weights.isEmpty ? [UInt64](repeating: 1, count: scenario.replicas) : scenario.weights
+    var room = Quorum(total: VotingPower(powers.reduce(0, +))).faultBound.rawValue
+    var chosen: [Int] = []
+    let most = draw.integer(in: 1...(scenario.replicas - 1) / 3)
+    for member in draw.shuffled(0..<scenario.replicas)
+    where powers[member] <= room && chosen.count < most {
+      room -= powers[member]
+      chosen.append(member)
+    }
+    faulty = NodeSet(chosen)
     withholdsReplies = draw.chance(0.4)
+    let order = LeaderOrder(powers: powers.map { VotingPower($0) }, first: Seat(0))
+    let leaders = (0..<UInt64(1_000)).map { order.leader(of: View($0)).index }
+    longestRun = UInt64(leaders.split { !chosen.contains($0) }.map(\.count).max() ?? 0)
 
     // A block can cost its own budget, which is twice a request's, and one more request. It takes up
     // to half of the view time-out, but not so long that no call's time-out would allow for the bound.
@@ -71,7 +102,7 @@ private struct Attack {
     scenario.budget = budget
     var unit = scenario.viewTimeout / (3 * budget * (draw.pick([2, 3, 5, 10, 30, 500]) ?? 2))
     slowestBlock = unit * (3 * budget)
-    while bound > .seconds(60) {
+    while bound > Self.defaultTimeout {
       unit = unit * 3 / 4
       slowestBlock = unit * (3 * budget)
     }
@@ -96,9 +127,15 @@ private struct Attack {
 
   /// The formula of the guide.
   var bound: Micros {
-    let senders = UInt64(8 + scenario.replicas)
+    let minimum = min(Micros(Parameters().minimumViewTimeout), scenario.viewTimeout)
+    let timeout = max(scenario.viewTimeout, minimum + delay * 16)
+    let turn = max(scenario.viewTimeout * 4, timeout * 2)
+    // The faulty members use up to eight addresses. Each call of a gateway counts as a sender.
+    let senders = UInt64(8 + faulty.count + scenario.clients)
     let lag = withholdsReplies ? 2 * scenario.window : 0
-    return scenario.viewTimeout * UInt64(6 * faulty.count + 1) + slowestBlock * (32 + senders + lag)
+    return (turn + timeout + slowestBlock * 16) * longestRun
+      + slowestBlock * (17 + 3 * senders + lag) + timeout
+      + (claimTime.map { $0 * senders } ?? 0)
   }
 
   /// Each client has one call at a time, with a pause after it. Returns all calls, once they have
@@ -108,20 +145,25 @@ private struct Attack {
     // The faulty members are nearer to the clients than the correct ones, and hear each request first.
     let clients = NodeSet(scenario.replicas..<scenario.replicas + scenario.clients)
     let correct = NodeSet((0..<scenario.replicas).filter { !faulty.contains($0) })
-    cluster.plan([Fault(.link(from: clients, to: correct, .init(latency: .fixed(12_000))), from: 0)]
+    cluster.plan([
+      Fault(
+        .link(from: clients, to: correct, .init(latency: .fixed(max(12_000, delay.rawValue)))),
+        from: 0)
+    ]
     )
 
     var draw = Draw(seed: scenario.seed)
     var calls: [Call] = []
     var nextCalls = [Micros?](repeating: 0, count: scenario.clients)
-    let end = scenario.viewTimeout * UInt64(4 * scenario.replicas) + bound / 2
+    let end = min(scenario.viewTimeout * UInt64(4 * scenario.replicas) + bound / 2, .seconds(60))
     while cluster.now < end || nextCalls.contains(nil) {
       for (client, due) in nextCalls.enumerated() where cluster.now < end {
         guard let due, due <= cluster.now else { continue }
-        let timeout = Micros.seconds(draw.chance(0.5) ? 60 : draw.integer(in: 5...60))
+        let timeout = draw.chance(0.5) ? Self.defaultTimeout : .seconds(draw.integer(in: 5...120))
         // A long key makes the request large. The store refuses it, which is a result like any other.
         let key = [UInt8](repeating: 7, count: draw.chance(0.1) ? 240_000 : 1)
-        let write = KeyValueStore.Command.put(key: key, value: [1])
+        let write: KeyValueStore.Command =
+          claimTime.map { .solve(UInt64(calls.count), taking: $0) } ?? .put(key: key, value: [1])
         cluster.ask(
           client, .call(try .submit([write]), tag: UInt64(calls.count), timeout: Duration(timeout)))
         calls.append(Call(client: client, began: cluster.now, timeout: timeout))

@@ -1,7 +1,7 @@
 import Witan
 import WitanSimulation
 
-/// A client with its own address and one call at a time.
+/// A client with its own address. Each of its keys has one call at a time.
 struct Caller {
   struct Call {
     let began: Micros
@@ -9,11 +9,16 @@ struct Caller {
     let failure: ClientFailure?
   }
 
-  /// The time that the fastest solver needs for each of its claims. Nil if it has none.
-  let claimTime: Micros?
+  /// The time that the fastest solver needs for the claim of each command. Nil if they have none.
+  var claimTime: Micros?
+  /// The number of commands in a call.
+  var commands = 1
+  var keys = 1
+  /// The number of addresses, each with its own key, that it uses one after the other.
+  var addresses = 1
   var timeout = Duration.minutes(10)
 
-  static let writer = Caller(claimTime: nil)
+  static let writer = Caller()
   static let light = Caller(claimTime: .milliseconds(10))
   /// It doesn't wait for a result.
   static let endless = Caller(claimTime: .hours(1), timeout: .milliseconds(500))
@@ -23,47 +28,73 @@ struct Caller {
     Caller(claimTime: .seconds(20) / UInt64(scenario.solverSlowness.max() ?? 1))
   }
 
-  func command(_ number: UInt64) -> KeyValueStore.Command {
-    claimTime.map { .solve(number, taking: $0) } ?? .put(key: [1], value: number.encoded)
+  fileprivate var isAttacker: Bool { claimTime == Caller.endless.claimTime }
+
+  fileprivate func call(_ number: UInt64) throws -> ClientCall {
+    let budget = Parameters().claimBudget / UInt32(commands)
+    return try .submit(
+      (0..<UInt64(commands)).map { index -> KeyValueStore.Command in
+        claimTime.map { .solve(number << 16 | index, taking: $0, budget: budget) }
+          ?? .put(key: [1], value: number.encoded)
+      })
   }
 }
 
+/// One key of a caller, or its succession of addresses.
+private struct Line {
+  let caller: Int
+  let clients: Range<Int>
+  var calls = 0
+  var began: Micros?
+}
+
 extension [Caller] {
-  /// Returns the calls of each client. The honest ones begin calls for the time `span`, and the run
-  /// goes on until those have ended. Attacks never end.
+  /// Returns the calls of each caller. The honest ones begin calls for the time `span`, and the run
+  /// goes on until those have ended. Attacks never end. Calls begin at multiples of `step`.
   func run(
-    in scenario: Scenario, for span: Micros, watching watch: Watch = [],
-    observe: (Observation) -> Void = { _ in }
-  )
-    throws -> [[Caller.Call]]
-  {
+    in scenario: Scenario, for span: Micros, step: Micros = .milliseconds(250),
+    watching watch: Watch = [], observe: (Observation) -> Void = { _ in }
+  ) throws -> [[Caller.Call]] {
     var scenario = scenario
-    scenario.clients = count
+    var lines: [Line] = []
+    for (index, caller) in enumerated() {
+      scenario.gateways += Swift.Array<Int>(repeating: caller.keys, count: caller.addresses)
+      for _ in 0..<caller.keys {
+        let first = lines.last?.clients.upperBound ?? 0
+        lines.append(Line(caller: index, clients: first..<first + caller.addresses))
+      }
+    }
+    scenario.clients = scenario.gateways.reduce(0, +)
     var configuration = scenario.configuration
     configuration.watch.formUnion(watch)
     var cluster = try Cluster(configuration)
     cluster.plan(scenario.faults)
+
     var calls = map { _ in [Caller.Call]() }
-    var began = [Micros?](repeating: nil, count: count)
-    var number: UInt64 = 0
-    let honest = indices.filter { self[$0].claimTime != Caller.endless.claimTime }
-    while cluster.now < span || honest.contains(where: { began[$0] != nil }) {
-      for (client, caller) in enumerated()
-      where began[client] == nil && (cluster.now < span || !honest.contains(client)) {
-        number += 1
-        let call = try ClientCall.submit([caller.command(number)])
-        cluster.ask(client, .call(call, tag: number, timeout: caller.timeout))
-        began[client] = cluster.now
+    var lineOfCall: [Int] = []
+    while cluster.now < span
+      || lines.contains(where: { $0.began != nil && !self[$0.caller].isAttacker })
+    {
+      for (index, line) in lines.enumerated() where line.began == nil {
+        let caller = self[line.caller]
+        guard cluster.now < span || caller.isAttacker else { continue }
+        let tag = UInt64(lineOfCall.count)
+        let client = line.clients.lowerBound + line.calls % line.clients.count
+        cluster.ask(client, .call(try caller.call(tag), tag: tag, timeout: caller.timeout))
+        lineOfCall.append(index)
+        lines[index].calls += 1
+        lines[index].began = cluster.now
       }
-      cluster.run(for: .milliseconds(250))
+      cluster.run(for: step)
       for observation in cluster.takeObservations() {
         observe(observation)
-        guard case .finished(let call) = observation.event, let start = began[call.client].take()
+        guard case .finished(let call) = observation.event,
+          case let line = lineOfCall[Int(call.tag)], let began = lines[line].began.take()
         else { continue }
         var failure: ClientFailure?
         if case .failure(let reason) = call.result { failure = reason }
-        calls[call.client].append(
-          Caller.Call(began: start, time: call.time - start, failure: failure))
+        calls[lines[line].caller].append(
+          Caller.Call(began: began, time: call.time - began, failure: failure))
       }
     }
     return calls

@@ -48,7 +48,7 @@ extension LivenessTests {
 
 extension Scenario {
   /// A store with claims and the default parameters, on machines that differ in speed.
-  fileprivate static func withClaims(_ draw: inout Draw) -> Scenario {
+  static func withClaims(_ draw: inout Draw) -> Scenario {
     var scenario = Scenario()
     scenario.seed = 1 + draw.choice(upTo: 999_999)
     scenario.judge = .simulated
