@@ -16,6 +16,8 @@ struct Caller {
   var keys = 1
   /// The number of addresses, each with its own key, that it uses one after the other.
   var addresses = 1
+  /// Whether its keys are at the address of the caller before it, like other users of one gateway.
+  var sharesAddress = false
   var timeout = Duration.minutes(10)
 
   static let writer = Caller()
@@ -58,7 +60,8 @@ extension [Caller] {
     var scenario = scenario
     var lines: [Line] = []
     for (index, caller) in enumerated() {
-      scenario.gateways += Swift.Array<Int>(repeating: caller.keys, count: caller.addresses)
+      let size = caller.keys + (caller.sharesAddress ? scenario.gateways.removeLast() : 0)
+      scenario.gateways += repeatElement(size, count: caller.addresses)
       for _ in 0..<caller.keys {
         let first = lines.last?.clients.upperBound ?? 0
         lines.append(Line(caller: index, clients: first..<first + caller.addresses))

@@ -44,6 +44,21 @@ extension LivenessTests {
       #expect(calls.prefix(2).joined().compactMap(\.failure) == [])
     }
   }
+
+  @Test(.cases(4)) func `a user's slow claims don't hold up the other users of its gateway`() {
+    property { draw in
+      var scenario = Scenario.withClaims(&draw)
+      scenario.solverSlowness = []
+      draw.record(scenario.description)
+      var writer = Caller.writer
+      writer.sharesAddress = true
+      let slow = Caller(claimTime: .milliseconds(400), commands: 40, sharesAddress: true)
+      let callers = [.light, writer] + [Caller](repeating: slow, count: draw.integer(in: 1...2))
+      let calls = try callers.run(in: scenario, for: .seconds(30))
+      #expect(calls.prefix(2).joined().map(\.time).max() ?? .hours(1) <= .seconds(3))
+      #expect(calls.joined().compactMap(\.failure) == [])
+    }
+  }
 }
 
 extension Scenario {
