@@ -28,12 +28,16 @@ public struct SolverJob: Sendable {
   /// The processor time after which the node stops the solver, and reports `.rejected(.timedOut)`.
   public var timeLimit: Duration { Duration(isShort ? Self.shortTime : claim.timeLimit) }
 
+  /// The processor time that a node allows for a claim. Some steps of a solver never end, so the
+  /// budget alone is no limit. This is several times the longest time measured for a budget.
+  static func timeLimit(forBudget budget: UInt32) -> Micros {
+    .seconds(1 + UInt64(budget) / 500_000)
+  }
+
   /// Returns the event that reports the ruling to the host.
   public func finished(with ruling: Ruling) -> HostEvent { .solved(self, ruling) }
 }
 
 extension Provable {
-  /// The processor time that a node allows for the claim. Some steps of a solver never end, so the
-  /// budget alone is no limit. This is several times the longest time measured for a budget.
-  package var timeLimit: Micros { .seconds(1 + UInt64(budget) / 500_000) }
+  package var timeLimit: Micros { SolverJob.timeLimit(forBudget: budget) }
 }
