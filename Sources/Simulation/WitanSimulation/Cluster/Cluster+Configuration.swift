@@ -139,7 +139,8 @@ extension Cluster {
         solverSlowness.isEmpty ? 1 : solverSlowness[Int(replica.rawValue) % solverSlowness.count]
       if let time = (claim as? ModelClaim)?.time { return time * UInt64(slowness) }
       guard let solverTime else { return nil }
-      let dice = claim.digest.bytes.prefix(8).reduce(0) { $0 << 8 | UInt64($1) }
+      // The first byte of the digest already decides which commands have claims.
+      let dice = claim.digest.bytes.suffix(8).reduce(0) { $0 << 8 | UInt64($1) }
       return min(Micros(solverTime.sample(dice)) * UInt64(slowness), claim.timeLimit)
     }
 
