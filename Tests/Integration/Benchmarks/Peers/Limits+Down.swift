@@ -12,7 +12,8 @@ extension Limits {
     var down = 0
     var areKeysIdle = false
 
-    private static let gap = Micros.milliseconds(10)
+    /// The time between two calls. Simulating a block costs the square of the members.
+    private var gap: Micros { .milliseconds(members > 7 ? 50 : 10) }
     /// The members fail at this time, and their silence has been noticed at the next.
     private static let (failure, noticed) = (Micros.seconds(3), Micros.seconds(15))
 
@@ -23,15 +24,17 @@ extension Limits {
         low: delay.rawValue * 9 / 10, high: delay.rawValue * 11 / 10)
       (configuration.parameters, configuration.costs) = (Parameters(), .measured)
       (configuration.saveTime, configuration.watch) = (.fixed(10_000), [.clients])
-      // Each member gets at least one turn.
-      let span = Micros(configuration.parameters.turn) * UInt64(max(members, 8))
-      let count = (Self.noticed + span).rawValue / Self.gap.rawValue
+      // Each member gets at least one turn. Idle keys need a client for each call, so they make fewer.
+      let turns = areKeysIdle ? 1 : max(members, 8)
+      let span = Micros(configuration.parameters.turn) * UInt64(turns)
+      let gap = areKeysIdle ? gap * 5 : gap
+      let count = (Self.noticed + span).rawValue / gap.rawValue
       configuration.clients = areKeysIdle ? Int(count) : 256
       var cluster = try Cluster(configuration)
       // The first leader is among them.
       cluster.plan([Fault(.crash(NodeSet(0..<down)), from: Self.failure)])
       for tag in 0..<count {
-        cluster.run(until: Self.gap * tag)
+        cluster.run(until: gap * tag)
         let call = try ClientCall.submit([KeyValueStore.Command.put(key: [1], value: tag.encoded)])
         cluster.ask(Int(tag) % configuration.clients, .call(call, tag: tag))
       }
@@ -40,7 +43,7 @@ extension Limits {
       for case .finished(let call) in cluster.takeObservations().map(\.event) {
         _ = try call.result.get()
         ended += 1
-        let began = Self.gap * call.tag
+        let began = gap * call.tag
         let latency = Double((call.time - began).rawValue) / 1e6
         if began >= Self.noticed {
           tally.latencies.append(latency)
@@ -59,7 +62,7 @@ extension Limits {
       """
       The first leader fails, together with its successors. The calls that meet this wait for the time-outs of those members: that is the *first
       pause*. The other columns are measured once the silence has been noticed. Simulated members each have their own machine, and get 100
-      writes a second from 256 keys. The four real nodes share one machine, and get 200.
+      writes a second from 256 keys, or 20 if there are 16 members. The four real nodes share one machine, and get 200.
       """)
     func row(_ name: String, _ up: StoreLoad.Tally, _ down: StoreLoad.Tally, pause: Double)
       -> [String]

@@ -15,11 +15,12 @@ extension ProcessCluster {
     -> StoreLoad.Tally
   {
     let clients = try clients(load.hasOwnKeys ? load.callers : 1)
-    let count = clients[0].members.count
     let awaitSaved: @Sendable () async throws -> Void = {
       for _ in 0..<2_000 {
         let all = await clients[0].statuses(within: .seconds(2)).values
-        if all.count(where: { $0["stable"] == $0["executed"] }) == count { return }
+        // Some loads run while a member is down.
+        let hasQuorum = 3 * all.count > 2 * clients[0].members.count
+        if hasQuorum, all.allSatisfy({ $0["stable"] == $0["executed"] }) { return }
         try await Task.sleep(for: .milliseconds(50))
       }
       try require(false, "the nodes don't come to rest")
