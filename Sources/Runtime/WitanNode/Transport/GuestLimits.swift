@@ -6,7 +6,7 @@ import Witan
 /// handshake is over, a member can be recognised only by its address: such addresses have reserved
 /// capacity.
 struct GuestLimits {
-  private struct Origin {
+  struct Origin {
     var connections = 0
     var handshakes = Allowance(burst: 256, perSecond: 64)
     var bytes = Allowance(burst: Double(4 << 20), perSecond: Double(64 << 20))
@@ -28,7 +28,7 @@ struct GuestLimits {
   /// The number of clients with a connection.
   let connections: Int
 
-  private var origins: [UInt64: Origin] = [:]
+  private(set) var origins: [UInt64: Origin] = [:]
   private(set) var count = 0
   private var allHandshakes = Allowance(burst: 1_024, perSecond: 1_024)
   /// The handshakes in progress, oldest first.

@@ -222,6 +222,32 @@ private struct Visitor: NodeAgent {
     #expect(await refusal(of: configuration).contains("other users can write"))
   }
 
+  @Test func `an audit reads a folder's votes, and names a file that it can't read`() async throws {
+    let network = try NodeFixture(1)
+    let folder = DataFolder("\(network.folder)/r0")
+    try await network.run { client, _ in try await client.submit([1]) }
+    var records = 0
+    #expect(try folder.readAuditRecords { _ in records += 1 }.isEmpty && records > 0)
+    // A stranger's folder may hold anything, and opening a pipe could wait for ever.
+    unlink(folder.file("journal"))
+    mkfifo(folder.file("journal"), 0o600)
+    #expect(try folder.readAuditRecords { _ in }.map(\.problem) == ["it isn't a plain file"])
+  }
+
+  @Test func `a node says so if its address is taken`() async throws {
+    let network = try NodeFixture(1)
+    let socket = try #require(network.addresses[0]).resolved().listen().socket
+    defer { close(socket) }
+    #expect(try await refusal(of: network.configuration(of: 0)).contains("can't listen at"))
+  }
+
+  @Test func `the probe of a disk leaves no file behind`() throws {
+    let network = try NodeFixture(1)
+    #expect(try DiskProbe.syncTimes(in: network.folder, count: 3).count { $0 > 0 } == 3)
+    #expect(try FileManager.default.contentsOfDirectory(atPath: network.folder) == ["r0"])
+    #expect(throws: Diagnostic.self) { try DiskProbe.syncTimes(in: "/nowhere", count: 1) }
+  }
+
   @Test(arguments: [true, false])
   func `a successor continues in a recovered folder, or in the old one`(isRecovered: Bool)
     async throws

@@ -38,7 +38,7 @@ struct RecordFileTests {
 
     /// The records that are read after the file was changed.
     func read(_ bytes: [UInt8]) throws -> [[UInt8]] {
-      try File(path, O_RDWR).write(bytes, at: 0)
+      try File(path, O_RDWR | O_TRUNC).write(bytes, at: 0)
       var records: [[UInt8]] = []
       _ = try RecordFile(reading: File(path, O_RDWR)) { batch, _ in records += batch }
       return records
@@ -115,6 +115,12 @@ struct RecordFileTests {
       _ = try sample.read(bytes)
       bytes[draw.integer(in: 2 * Self.sector...end)] ^= 1 << UInt8(draw.integer(in: 0...7))
       #expect(throws: Diagnostic.self) { try sample.read(bytes) }
+      // Both headers, or a length that no write leaves.
+      bytes = sample.bytes
+      for index in [0, Self.sector] { bytes[index] ^= 1 }
+      for damaged in [bytes, sample.bytes.dropLast(), Array(sample.bytes.prefix(Self.sector))] {
+        #expect(throws: Diagnostic.self) { try sample.read(damaged) }
+      }
       // A sector that was synced before the last batch was written.
       bytes = sample.bytes
       let start = draw.integer(in: 2...sample.lastBatch / Self.sector - 1) * Self.sector

@@ -37,6 +37,18 @@ struct GuestLimitsTests {
       ])
   }
 
+  @Test func `addresses that have left are forgotten, and one with a debt isn't`() {
+    var guests = GuestLimits(connections: 64)
+    while guests.allowsHandshake(from: 0, at: 0) {}
+    for origin in UInt64(1)...20_000 {
+      let now = Micros.milliseconds(2 * origin)
+      #expect(guests.allowsHandshake(from: origin, at: now) == true)
+      // Address 0 uses up its allowance all the time.
+      #expect((0..<3).count { _ in guests.allowsHandshake(from: 0, at: now) } <= 1)
+    }
+    #expect(guests.origins.count < 5_000)
+  }
+
   @Test("A machine that sends too many bytes or frames has to wait, and others don't")
   func bytes() {
     var guests = GuestLimits(connections: 64)
