@@ -24,6 +24,21 @@ struct ProvedRequestTests {
     #expect(cluster.results(for: claim, from: 1).count == 1 && cluster.views == [0, 0, 0, 0])
   }
 
+  // At another member, a slow claim may wait for a stranger's endless one. A light claim doesn't.
+  @Test(arguments: [(Micros.milliseconds(200), true), (.milliseconds(1), false)])
+  func `only a slow claim waits for a solver that is busy`(time: Micros, runs: Bool) throws {
+    var cluster = try ManualCluster()
+    cluster.withhold(.offer)
+    let claim = try cluster.submit(cluster.request(1))
+    cluster.elapse(time)
+    for index in [0, 1] { cluster.handle(.response(.proved(claim.digest)), at: index) }
+    cluster.elapse(SolverJob.timeLimit(forBudget: Parameters().claimBudget))
+    #expect((cluster.nodes[0].host.engine.mempool[claim.digest] != nil) == runs)
+    cluster.handle(.response(.proved(claim.digest)), at: 2)
+    cluster.elapse(.seconds(2))
+    if runs { #expect(cluster.results(for: claim, from: 1).count == 1) }
+  }
+
   @Test func `a proof doesn't count twice`() throws {
     var cluster = try ManualCluster()
     cluster.withhold(.offer)
