@@ -19,6 +19,8 @@ struct Caller {
   /// Whether its keys are at the address of the caller before it, like other users of one gateway.
   var sharesAddress = false
   var timeout = Duration.minutes(10)
+  /// The time of its first call.
+  var begins: Micros = 0
 
   static let writer = Caller()
   static let light = Caller(claimTime: .milliseconds(10))
@@ -80,7 +82,9 @@ extension [Caller] {
     {
       for (index, line) in lines.enumerated() where line.began == nil {
         let caller = self[line.caller]
-        guard cluster.now < span || caller.isAttacker else { continue }
+        guard cluster.now >= caller.begins, cluster.now < span || caller.isAttacker else {
+          continue
+        }
         let tag = UInt64(lineOfCall.count)
         let client = line.clients.lowerBound + line.calls % line.clients.count
         cluster.ask(client, .call(try caller.call(tag), tag: tag, timeout: caller.timeout))

@@ -20,6 +20,21 @@ extension LivenessTests {
     }
   }
 
+  @Test(.cases(3)) func `a gateway gets half of its equal share beside gateways with slow calls`() {
+    property { draw in
+      var scenario = Scenario()
+      scenario.seed = 1 + draw.choice(upTo: 999_999)
+      scenario.quality.latency = .uniform(low: 40_000, high: 150_000)
+      scenario.unitTimes = [.milliseconds(2)]
+      var slow = Caller(commands: draw.pick([50, 15]) ?? 50, keys: draw.pick([100, 20]) ?? 100)
+      // Until it has executed its first request, a leader has no estimate to limit its blocks by.
+      slow.begins = .seconds(2)
+      let others = [Caller](repeating: slow, count: draw.pick([1, 2, 5]) ?? 1)
+      try requireShare(
+        of: Caller(keys: 200), beside: others, in: scenario, for: .seconds(30), &draw)
+    }
+  }
+
   @Test(.cases(6)) func `a prover gets half of its equal share beside endless claims`() {
     property { draw in
       var scenario = Scenario.withClaims(&draw)

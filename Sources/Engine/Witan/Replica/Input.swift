@@ -52,18 +52,12 @@ package enum Timer: UInt8, CaseIterable, Sendable {
 /// The host's summary of the requests that wait to be ordered at this replica. A leader uses it to
 /// decide when to propose, and a backup to decide whether the leader is too slow.
 struct Demand: Equatable, Sendable {
-  struct Lead: Equatable, Sendable {
-    var count = Int(Int32.max)
-    var bytes = Int(Int32.max)
-  }
-
   var hasRequests = false
   /// The number of requests that could be proposed now.
   var ready = 0
-  /// How much work the leader may propose ahead of execution, in requests and bytes. It limits the
-  /// size of one block. The leader also pauses while two or more unexecuted blocks together reach
-  /// it. `ExecutionPace` derives it from the speed of recent blocks.
-  var lead = Lead()
+  /// Whether the requests that the leader has proposed and not executed fill its lead: see
+  /// `ExecutionPace`.
+  var isAhead = false
   /// Whether this replica has forwarded a request to the leader that the leader hasn't proposed.
   var isOverdue = false
   /// Whether a block is due although it may be empty: see `EmptyBlocks`.

@@ -35,6 +35,7 @@ public struct ClaimQueue: Sendable {
   private struct Entry: Sendable {
     let weight: Weight
     let bytes: Int
+    let sender: Sender
     let arrival: UInt64
     /// The value of `proposals` when the request arrived. The difference from the present value is
     /// the number of blocks for which the request has waited.
@@ -44,7 +45,6 @@ public struct ClaimQueue: Sendable {
 
   /// A block that is being filled, with the room that it has left.
   private struct Draft {
-    var bytes: Int
     var budget: UInt64
     var claims = ProofRules.claimLimit
     var spent: Set<Spend> = []
@@ -74,7 +74,8 @@ public struct ClaimQueue: Sendable {
     guard weight.difficulty > 0 else { return others.append(request, from: sender) }
     arrivals += 1
     let entry = Entry(
-      weight: weight, bytes: request.footprint, arrival: arrivals, proposalsBefore: proposals)
+      weight: weight, bytes: request.footprint, sender: sender, arrival: arrivals,
+      proposalsBefore: proposals)
     claims[request.digest, default: entry].isTaken = false
   }
 
@@ -89,29 +90,29 @@ public struct ClaimQueue: Sendable {
 
   public mutating func charge(_ cost: Int, to sender: Sender) { others.charge(cost, to: sender) }
 
-  /// Takes the requests for the next block: at most `count`, with at most `bytes` in total.
+  /// Takes the requests for the next block: at most `count`, as far as they fit in `room`.
   /// Requests with claims and those without take turns, block by block, in filling the first half.
   /// The remaining room is filled with any waiting requests.
-  public mutating func next(count: Int, bytes: Int) -> [Digest] {
-    guard waiting > 0 else { return others.next(count: count, bytes: bytes) }
+  public mutating func next(count: Int, room: inout BlockRoom) -> [Digest] {
+    guard waiting > 0 else { return others.next(count: count, room: &room) }
     proposals &+= 1
-    var draft = Draft(bytes: bytes, budget: blockBudget)
+    var draft = Draft(budget: blockBudget)
     var rest = [Digest]()
     var order = claims.filter { !$1.isTaken }.sorted { rank(of: $0) < rank(of: $1) }[...]
     func takeOthers(upTo total: Int) {
       let left = total - draft.requests.count - rest.count
-      if left > 0 { rest += others.next(count: left, room: &draft.bytes) }
+      if left > 0 { rest += others.next(count: left, room: &room) }
     }
     // Adds requests with claims in order of priority, and skips those that don't fit. A request
     // that spends the same item as one in the draft is skipped too, because the conflict would make
     // the whole block invalid. It stays queued for a later block, where it is refused visibly.
     func takeClaims(upTo total: Int) {
       while draft.requests.count + rest.count < total, let (digest, entry) = order.popFirst() {
-        guard entry.bytes <= draft.bytes, entry.weight.count <= draft.claims,
+        guard entry.weight.count <= draft.claims,
           entry.weight.budget <= draft.budget,
-          draft.spent.isDisjoint(with: entry.weight.spends)
+          draft.spent.isDisjoint(with: entry.weight.spends),
+          room.take(footprint: entry.bytes, from: entry.sender)
         else { continue }
-        draft.bytes -= entry.bytes
         draft.claims -= entry.weight.count
         draft.budget -= entry.weight.budget
         draft.spent.formUnion(entry.weight.spends)

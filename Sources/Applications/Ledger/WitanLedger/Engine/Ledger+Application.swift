@@ -83,5 +83,7 @@ struct LedgerQueue: RequestQueue {
 
   mutating func charge(_ cost: Int, to sender: Sender) { queue.charge(cost, to: sender) }
 
-  mutating func next(count: Int, bytes: Int) -> [Digest] { queue.next(count: count, bytes: bytes) }
+  mutating func next(count: Int, room: inout BlockRoom) -> [Digest] {
+    queue.next(count: count, room: &room)
+  }
 }

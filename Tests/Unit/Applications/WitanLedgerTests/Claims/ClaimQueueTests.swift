@@ -121,3 +121,10 @@ struct ClaimQueueTests {
     #expect(queue.next(count: 9, bytes: 700).count == 1)
   }
 }
+
+extension ClaimQueue {
+  mutating func next(count: Int, bytes: Int) -> [Digest] {
+    var room = BlockRoom(bytes: bytes)
+    return next(count: count, room: &room)
+  }
+}

@@ -44,7 +44,7 @@ struct MempoolTests {
     var mempool = Mempool()
     for address in 1...addresses { add(address, from: address, to: &mempool) }
     add(99, from: addresses, to: &mempool)
-    _ = mempool.recordProposed([request(99, of: 99).digest], at: .seconds(2))
+    _ = mempool.recordProposed([request(99, of: 99).digest], pace: ExecutionPace(), at: .seconds(2))
     let refused = (0..<20).flatMap { _ in mempool.shed(afterServing: [], at: .seconds(2)) }
     #expect(refused.count == (addresses > 64 ? 65 : 0))
   }
@@ -106,12 +106,17 @@ struct MempoolTests {
     let requests = (0..<3).map { request(UInt64($0), of: 1) }
     for request in requests { _ = mempool.add(request, at: 5) }
     #expect(mempool.add(requests[0], at: 6).isEmpty && mempool.count == 3)
-    #expect(mempool.ready == 0 && mempool.recordProposed([requests[2].digest], at: 7).isEmpty)
+    #expect(
+      mempool.ready == 0
+        && mempool.recordProposed([requests[2].digest], pace: ExecutionPace(), at: 7).isEmpty)
     for request in requests { mempool.admit(request.digest, at: 7) }
     #expect(mempool.ready == 2)
     let stranger = request(9, of: 1).digest
-    #expect(mempool.recordProposed([requests[0].digest, stranger], at: 7) == [requests[0]])
-    #expect(mempool.recordProposed([requests[0].digest], at: 7).isEmpty)
+    #expect(
+      mempool.recordProposed([requests[0].digest, stranger], pace: ExecutionPace(), at: 7) == [
+        requests[0]
+      ])
+    #expect(mempool.recordProposed([requests[0].digest], pace: ExecutionPace(), at: 7).isEmpty)
     #expect(mempool.ready == 1)
     #expect(mempool.recordReturned([requests[1].digest]).isEmpty, "no block had it")
     // All requests of the client, in order.
@@ -133,7 +138,7 @@ struct MempoolTests {
     }
     var early = overdue(at: 119)
     #expect(early.requests.isEmpty && !early.isOverdue)
-    _ = mempool.recordProposed([requests[0].digest], at: 7)
+    _ = mempool.recordProposed([requests[0].digest], pace: ExecutionPace(), at: 7)
     early = overdue(at: 120)
     #expect(early.requests == [requests[1], requests[2]], "one is proposed and one is void")
     #expect(early.isOverdue && early.validationTime == 20)
@@ -156,7 +161,8 @@ struct MempoolTests {
     let (overdue, void) = mempool.overdue(at: 9, after: 1, again: 1, among: 4) { _ in false }
     #expect(overdue.requests.count == 64 && void.isEmpty)
     // The leader works through a long backlog, and then stops.
-    _ = mempool.recordProposed((0..<200).map { request($0, of: $0).digest }, at: .seconds(2))
+    _ = mempool.recordProposed(
+      (0..<200).map { request($0, of: $0).digest }, pace: ExecutionPace(), at: .seconds(2))
     let counts = [true, true, false].map { hasProgress in
       mempool.overdue(at: .seconds(2), after: 1, again: 1, among: 4, hasProgress: hasProgress) {
         _ in false

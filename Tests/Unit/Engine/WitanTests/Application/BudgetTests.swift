@@ -313,7 +313,8 @@ struct BudgetTests {
     }
     // Each block has the budget for one request.
     var served: [UInt64] = []
-    while case let block = mempool.recordProposed(mempool.orderForBlock(digests), at: 0),
+    while case let block = mempool.recordProposed(
+      mempool.orderForBlock(digests), pace: ExecutionPace(), at: 0),
       !block.isEmpty
     {
       served.append(block[0].number)

@@ -87,15 +87,17 @@ struct ExecutionLead: AdaptivePart {
 
   mutating func runGoodRound() {
     let largest = executions.last { execution in
-      execution.requests.count <= pace.lead.count
-        && execution.requests.dropFirst().reduce(0) { $0 + $1.footprint } < pace.lead.bytes
+      execution.requests.count <= pace.capacity.count
+        && execution.requests.dropFirst().reduce(0) { $0 + $1.footprint } < pace.capacity.bytes
     }
     let execution = largest ?? executions[1]
     execute(execution, in: Micros(100 * UInt64(execution.requests.count)))
   }
 
   /// The work of 60 ms, and at most that of four further blocks.
-  var abnormality: String? { (512...1_624).contains(pace.lead.count) ? nil : "\(pace.lead)" }
+  var abnormality: String? {
+    (512...1_624).contains(pace.capacity.count) ? nil : "\(pace.capacity)"
+  }
 }
 
 /// The delays of saves. A good round is a save of 10 ms, once a second.
@@ -147,7 +149,7 @@ struct MempoolOverload: AdaptivePart {
   private mutating func execute(_ count: Int) {
     let digests = mempool.oldest(count).map(\.digest)
     let senders = digests.flatMap(mempool.senders(of:))
-    _ = mempool.recordProposed(digests, at: now)
+    _ = mempool.recordProposed(digests, pace: ExecutionPace(), at: now)
     for digest in digests { mempool.remove(digest) }
     _ = mempool.shed(afterServing: senders, at: now)
   }
