@@ -66,7 +66,7 @@ extension KeyFile.Failure: CustomStringConvertible {
   }
 
   private static func exposure(_ mode: UInt32) -> String {
-    switch (mode & 0o044 != 0, mode & 0o022 != 0) {
+    switch (mode & 0o004 != 0, mode & 0o022 != 0) {
     case (true, true): "read and changed"
     case (_, true): "changed"
     case (true, _): "read"

@@ -42,7 +42,8 @@ public enum KeyFile {
     try syncFolder(of: path)
   }
 
-  /// Reads a key. Refuses a file that other users can access.
+  /// Reads a key. Refuses a file that other users can access, except that its group may read it:
+  /// Kubernetes mounts secrets in that way.
   public static func read(from path: String) throws(Failure) -> Ed25519.SecretKey {
     // Non-blocking, so that pipes and devices are refused instead of waited for.
     let file = witan_open(path, WITAN_O_RDONLY | WITAN_O_NONBLOCK, 0)
@@ -52,7 +53,7 @@ public enum KeyFile {
     let status = witan_fstat(file)
     guard status.exists else { throw .system("examine", path: path, code: witan_errno()) }
     guard status.isRegular else { throw .notRegular(path: path) }
-    guard status.mode & 0o077 == 0 else {
+    guard status.mode & 0o037 == 0 else {
       throw .exposed(path: path, mode: status.mode)
     }
     let bytes = try contents(of: file, at: path)

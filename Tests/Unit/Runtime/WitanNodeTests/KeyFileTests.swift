@@ -131,13 +131,15 @@ struct KeyFileTests: ~Copyable {
 
   @Test(
     "Files that other users can access are refused",
-    arguments: [0o644, 0o640, 0o604, 0o620, 0o602, 0o610, 0o601, 0o666, 0o777, 0o660])
+    arguments: [0o644, 0o604, 0o620, 0o602, 0o610, 0o601, 0o666, 0o777, 0o660])
   func exposed(mode: Int) throws {
     try KeyFile.write(secret, to: path)
     #expect(chmod(path, mode_t(mode)) == 0)
     #expect(failure() == .exposed(path: path, mode: UInt32(mode)))
-    #expect(chmod(path, 0o600) == 0)
-    #expect(try KeyFile.read(from: path).seed == secret.seed)
+    for accepted: mode_t in [0o600, 0o640, 0o440] {
+      #expect(chmod(path, accepted) == 0)
+      #expect(try KeyFile.read(from: path).seed == secret.seed)
+    }
   }
 
   @Test("A private file is accepted, also through a link")
@@ -222,7 +224,7 @@ struct KeyFileTests: ~Copyable {
   @Test("Errors name the problem, the file and the remedy")
   func messages() {
     let failures: [KeyFile.Failure] = [
-      .exposed(path: "key.pem", mode: 0o644), .exposed(path: "my key's", mode: 0o662),
+      .exposed(path: "key.pem", mode: 0o644), .exposed(path: "my key's", mode: 0o666),
       .exposed(path: "-k", mode: 0o601), .exposed(path: "k", mode: 0o602), .exists(path: "k"),
       .notRegular(path: "k"), .notAKey(path: "k"), .otherVersion(path: "k"),
       .wrongLength(path: "k", found: 1), .wrongLength(path: "k", found: 4096),
@@ -233,7 +235,7 @@ struct KeyFileTests: ~Copyable {
     ]
     let messages = """
       key.pem can be read by others (mode 0644); run chmod 600 key.pem
-      my key's can be read and changed by others (mode 0662); run chmod 600 'my key'\\''s'
+      my key's can be read and changed by others (mode 0666); run chmod 600 'my key'\\''s'
       -k can be executed by others (mode 0601); run chmod 600 ./-k
       k can be changed by others (mode 0602); run chmod 600 k
       k already exists and a key is never overwritten; choose another name, or move it away
