@@ -14,22 +14,33 @@ protocol JSONScalar {
   static var samples: [Self] { get }
 }
 
-/// Numbers beyond 64 bits are strings of digits.
+/// JavaScript reads each number as a `Double`, which holds whole numbers exactly up to this one.
+private let largestExactNumber: UInt64 = 1 << 53 - 1
+
+/// Types of more than 64 bits are strings of digits, and so are larger numbers of other types.
 extension JSONScalar where Self: FixedWidthInteger {
   init?(json: JSON) {
     switch json {
     case .integer(let number): self.init(exactly: number)
     case .unsigned(let number): self.init(exactly: number)
-    case .string(let digits) where Self.bitWidth > 64: self.init(digits)
+    case .string(let digits) where Self.bitWidth >= 64: self.init(digits)
     default: return nil
     }
   }
 
-  var json: JSON { Self.bitWidth > 64 ? .string(String(self)) : .count(self) }
+  var json: JSON {
+    Self.bitWidth > 64 || magnitude > largestExactNumber ? .string(String(self)) : .count(self)
+  }
 
   static var schema: JSON {
     guard bitWidth <= 64 else { return ["type": "string", "pattern": "^-?[0-9]+$"] }
-    return ["type": "integer", "minimum": min.json, "maximum": max.json]
+    guard bitWidth == 64 else {
+      return ["type": "integer", "minimum": min.json, "maximum": max.json]
+    }
+    return [
+      "type": ["integer", "string"], "minimum": .count(min), "maximum": .count(max),
+      "pattern": isSigned ? "^-?[0-9]+$" : "^[0-9]+$",
+    ]
   }
 
   static var expectation: String { "a whole number from \(min) to \(max)" }
@@ -134,7 +145,7 @@ extension Duration: JSONScalar {
 
   var json: JSON {
     switch inSeconds {
-    case .whole(let count): .integer(count)
+    case .whole(let count): count.json
     case .real(let number): .number(number)
     case .text(let text): .string(text)
     }
@@ -150,13 +161,13 @@ extension Duration: JSONScalar {
 
 extension Timestamp: JSONScalar {
   init?(json: JSON) {
-    guard let micros = json.unsigned else { return nil }
+    guard let micros = UInt64(json: json) else { return nil }
     self.init(micros)
   }
 
-  var json: JSON { .unsigned(rawValue) }
+  var json: JSON { rawValue.json }
   static let schema: JSON = [
-    "type": "integer", "minimum": 0, "description": "microseconds since 1970",
+    "type": ["integer", "string"], "minimum": 0, "description": "microseconds since 1970",
   ]
   static let expectation = "a number of microseconds since 1970"
   static let samples = [Timestamp(1)]

@@ -41,7 +41,10 @@ extension JSON {
     if let values = self["enum"]?.array { return values.contains(value) }
     if let cases = self["oneOf"]?.array { return cases.count { $0.allows(value, in: root) } == 1 }
     if let cases = self["anyOf"]?.array { return cases.contains { $0.allows(value, in: root) } }
-    switch (self["type"]?.string, value) {
+    let types = self["type"]?.array?.compactMap(\.string)
+    switch (
+      types?.first { ($0 == "string") == (value.string != nil) } ?? self["type"]?.string, value
+    ) {
     case ("object", .object(let members)):
       return (self["required"]?.array ?? []).allSatisfy {
         members.map(\.key).contains($0.string ?? "")
