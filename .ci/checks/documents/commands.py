@@ -22,6 +22,9 @@ OF_EXAMPLE = {"^swift build.*": "", "^(.*)# refused": r"if \1; then false; fi", 
 PAGES = {
     "Applications": ("", OF_EXAMPLE),
     "Claims": ("", {"^(.*)# exits with 1": r"if \1; then false; fi"}),
+    "Door": (f"sed -n '/^```python/,/^```$/{{/^```/!p}}' '{top}/Sources/Documentation/Build/Door.md' >follow.py", {
+        **OF_EXAMPLE, r"^(rpc app_.*?) *# fails": r"\1 | grep '\"error\"'", r"^rpc app_[^|\n]*'$": r"\g<0> | grep '\"result\"'",
+        "^python3 follow.py.*": r"\g<0> >rows & timeout 30 sh -c 'until grep published rows; do sleep 0.2; done'"}),
     "Embedding": ("", OF_EXAMPLE),
     "Ledger": ("", {"^(.*)# exits with 1": r"if \1; then false; fi",
                     "witan node backup": r"sleep 2; \g<0>", "witan cluster --data bad": r"stop; \g<0>"}),

@@ -13,6 +13,9 @@ import WitanText
 ///                                                       ├─ a route ─▶ its handler
 ///                                                       └─ GET     ─▶ an embedded file
 /// ```
+///
+/// Methods and routes may block, so each request gets a thread. The exception are calls with a token
+/// of the door: there are many of them, and they wait for the network, so they run as tasks.
 package final class Service: Sendable {
   /// A path that isn't JSON-RPC.
   package struct Route: Sendable {
@@ -47,6 +50,7 @@ package final class Service: Sendable {
     var isPublic = false
     /// The module that is served in place of the dashboard's `watch.js`.
     var page: String?
+    var door: (any AnyDoor)?
 
     package init() {}
   }
@@ -54,6 +58,10 @@ package final class Service: Sendable {
   private let configuration: ServiceConfiguration
   private let offer: Offer
   private let methods: [String: RPCMethod]
+  private let doorDocument: JSON
+  private let threads = Atomic(0)
+  /// The size of the door's bodies that are being read or answered.
+  private let doorBytes = Atomic(0)
   private let allowances = Mutex<[UInt64: Allowance]>([:])
 
   /// Large requests and answers, and slow calls, use the rate, too.
@@ -63,15 +71,17 @@ package final class Service: Sendable {
 
   package init(_ offer: Offer, _ configuration: ServiceConfiguration) {
     var offer = offer
-    let document: JSON = [
-      "openrpc": "1.3.2", "info": ["title": "Witan", "version": .string(witanVersion)],
-      "methods": .array(offer.methods.map(\.description)),
-    ]
+    let document = JSON(openRPC: offer.methods.map(\.signature))
+    // The application's types are no public matter.
+    let ofDoor = offer.door.map { JSON(openRPC: $0.signatures, schema: $0.schema) } ?? document
+    doorDocument = ofDoor
     offer.methods.append(
       RPCMethod("rpc.discover", "This description.", returns: .any, cost: .high, needsToken: false)
       { _ in document })
     if !offer.isPublic {
-      offer.routes.append(Route("GET", "/openrpc.json", cost: .high) { _ in .json(document) })
+      offer.routes.append(
+        Route("GET", "/openrpc.json", cost: .high) { .json($0.doorUser == nil ? document : ofDoor) }
+      )
     }
     self.offer = offer
     self.configuration = configuration
@@ -80,10 +90,35 @@ package final class Service: Sendable {
 
   /// Serves until the server is released.
   package func start() throws(Diagnostic) -> HTTPServer {
-    try HTTPServer(at: configuration.address, connections: configuration.connections, self)
+    try HTTPServer(at: configuration.address, connections: connections, self)
+  }
+
+  var connections: Int {
+    configuration.connections + (offer.door == nil ? 0 : DoorLimits.connections)
   }
 
   // MARK: Admission
+
+  func doorUser(of request: HTTPRequest) -> Int? {
+    request.authorization.flatMap { offer.door?.user(with: $0) }
+  }
+
+  /// Takes room for a part of a body, which must be given back with `release(bytes:)`. Only the
+  /// door's bodies count, because those of strangers are small.
+  func reserve(bytes: Int) -> Bool {
+    guard doorBytes.add(bytes, ordering: .relaxed).newValue > DoorLimits.bodyBytes else {
+      return true
+    }
+    release(bytes: bytes)
+    return false
+  }
+
+  func release(bytes: Int) { doorBytes.subtract(bytes, ordering: .relaxed) }
+
+  func refuseAsBusy(_ request: HTTPRequest) -> HTTPResponse {
+    let failure = DoorError.busy.failure("the bodies of the waiting calls are too large; try again")
+    return shared(.rpc(JSONRPC.response(failure)), request)
+  }
 
   /// Looks at a request before its body is read. Returns the most bytes that the body may have.
   func admit(_ request: HTTPRequest) throws(HTTPResponse) -> Int {
@@ -97,9 +132,9 @@ package final class Service: Sendable {
     let route = route(of: request)
     let limit = route?.bodyLimit() ?? (offer.isPublic ? 0 : rpc(for: request).bodyLimit)
     let size = min(request.length, limit, JSONRPC().bodyLimit)
-    // Other clients at a proxy's address must not make the node look dead.
+    // Other clients at a proxy's address must not make the node look dead, or close its door.
     guard
-      route?.cost == .low
+      route?.cost == .low || request.doorUser != nil && route == nil
         || spend((route?.cost ?? .low).rawValue + size / Self.bytesPerPoint, of: request)
     else {
       throw shared(.text("too many requests", status: 429).with("Retry-After", "1"), request)
@@ -116,7 +151,8 @@ package final class Service: Sendable {
   /// Parsed JSON takes twenty times the memory of its text, so only the operator may send much.
   private func rpc(for request: HTTPRequest) -> JSONRPC {
     var rpc = JSONRPC()
-    guard objection(to: request) != nil else { return rpc }
+    if request.doorUser != nil { rpc.answerLimit = DoorLimits.answerBytes }
+    guard request.doorUser == nil, objection(to: request) != nil else { return rpc }
     rpc.bodyLimit = 4 << 10
     rpc.answerLimit = 64 << 10
     return rpc
@@ -181,6 +217,51 @@ package final class Service: Sendable {
 
   // MARK: Responses
 
+  /// Waits for the response without blocking the caller's thread.
+  func respondInBackground(to request: HTTPRequest) async -> HTTPResponse {
+    guard let door = offer.door, let user = request.doorUser, request.method == "POST",
+      request.path == "/"
+    else {
+      return await onThread { self.respond(to: request) }
+        ?? shared(.text("too many requests are in progress", status: 503), request)
+    }
+    var exchange = rpc(for: request).exchange(for: request.body)
+    while let call = exchange.nextCall() {
+      do {
+        exchange.record(.success(try await answer(call, in: request, by: door, user: user)))
+      } catch { exchange.record(.failure(error)) }
+    }
+    return shared(.rpc(exchange.response), request)
+  }
+
+  private func answer(
+    _ call: JSONRPC.Call, in request: HTTPRequest, by door: any AnyDoor, user: Int
+  ) async throws(RPCFailure) -> JSON {
+    if let answer = try await door.answer(call, of: user) { return answer }
+    if call.method == "rpc.discover" { return doorDocument }
+    guard methods[call.method] != nil else {
+      throw .unknown(call.method, among: door.signatures.map(\.name) + offer.methods.map(\.name))
+    }
+    let result: Result<JSON, RPCFailure>? = await onThread {
+      Result { () throws(RPCFailure) in try self.answer(call, in: request) }
+    }
+    return try (result ?? .failure(.overRate)).get()
+  }
+
+  /// Runs work that may block. Returns nil if there is no thread for it.
+  private func onThread<Value: Sendable>(_ work: @escaping @Sendable () -> Value) async -> Value? {
+    // Evicted connections count until their work has ended.
+    let limit = 2 * configuration.connections + 64
+    defer { threads.subtract(1, ordering: .relaxed) }
+    guard threads.add(1, ordering: .relaxed).newValue <= limit else { return nil }
+    return await withCheckedContinuation { continuation in
+      do { try SystemThread { continuation.resume(returning: work()) }.detach() } catch {
+        continuation.resume(returning: nil)
+      }
+    }
+  }
+
+  /// May block.
   func respond(to request: HTTPRequest) -> HTTPResponse { shared(response(to: request), request) }
 
   /// Lets a listed site read the response.
@@ -234,29 +315,32 @@ package final class Service: Sendable {
     // A body in chunks hasn't announced its size.
     if request.length == 0 { charge(request.body.count / Self.bytesPerPoint, to: request) }
     let answer = rpc(for: request).answer(request.body) { (call) throws(RPCFailure) in
-      let method = methods[call.method]
-      guard spend((method?.cost ?? .medium).rawValue, of: request) else { throw .overRate }
-      guard let method else {
-        return try answerUnknown(call, hasToken: objection(to: request) == nil)
-      }
-      if method.needsToken, let objection = objection(to: request) {
-        throw .unauthorised(objection)
-      }
-      guard method.cost != .low, !method.needsToken else { return try method.call(call.parameters) }
-      // The work for a block or a history varies with its size.
-      let began = SystemClock.threadTime
-      defer {
-        let spent = Int((SystemClock.threadTime - began).rawValue)
-        let points = spent / Self.microsPerPoint - method.cost.rawValue
-        charge(min(points, configuration.rate), to: request)
-      }
-      return try method.call(call.parameters)
+      try self.answer(call, in: request)
     }
     if let size = answer?.count, size > 4 * Self.bytesPerPoint {
       charge(size / Self.bytesPerPoint, to: request)
     }
-    return HTTPResponse(
-      .bytes(answer ?? []), type: "application/json", status: answer == nil ? 204 : 200)
+    return .rpc(answer)
+  }
+
+  private func answer(_ call: JSONRPC.Call, in request: HTTPRequest) throws(RPCFailure) -> JSON {
+    let method = methods[call.method]
+    guard spend((method?.cost ?? .medium).rawValue, of: request) else { throw .overRate }
+    guard let method else {
+      return try answerUnknown(call, hasToken: objection(to: request) == nil)
+    }
+    if method.needsToken, let objection = objection(to: request) {
+      throw .unauthorised(objection)
+    }
+    guard method.cost != .low, !method.needsToken else { return try method.call(call.parameters) }
+    // The work for a block or a history varies with its size.
+    let began = SystemClock.threadTime
+    defer {
+      let spent = Int((SystemClock.threadTime - began).rawValue)
+      let points = spent / Self.microsPerPoint - method.cost.rawValue
+      charge(min(points, configuration.rate), to: request)
+    }
+    return try method.call(call.parameters)
   }
 
   private func answerUnknown(_ call: JSONRPC.Call, hasToken: Bool) throws(RPCFailure) -> JSON {

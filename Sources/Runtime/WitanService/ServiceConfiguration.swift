@@ -8,6 +8,10 @@ public struct ServiceConfiguration: Sendable {
   /// The bearer token of the operator. Other callers get only metrics, health, and the methods that
   /// the application has made public.
   public var token: String?
+  /// The tokens and keys of a node's door. Without any, the door is off.
+  public var door: [DoorKey] = []
+  /// Whether `token` may be a token of the door, too. Anyone who watches the node can then spend.
+  package var allowsOneToken = false
   /// The origins of other sites whose pages may call the service, like `https://example.org`.
   public var origins: [String] = []
   /// Further names by which the service may be called, like `node1.example.org`. Addresses always
@@ -16,6 +20,7 @@ public struct ServiceConfiguration: Sendable {
   /// The cost that one address may cause per second. A call costs 1, 50 or 500.
   public var rate = 100_000
   /// The maximum number of connections. Beyond it, the address with most loses its oldest.
+  /// A door adds 1,024, and connections that have shown one of its tokens are kept.
   public var connections = 256
 
   public init(address: Address = Address(host: "127.0.0.1", port: 8600)) { self.address = address }

@@ -1,4 +1,5 @@
 import Witan
+import WitanService
 import WitanText
 
 /// `client call`, `ask`, `watch` and `schema`: the commands, queries and events of any application,
@@ -188,18 +189,6 @@ struct CallCommands: Sendable {
       output.record(json)
       return .success
     }
-  }
-}
-
-extension JSON {
-  /// A stored value, or its bytes if this revision can't decode it.
-  init(cbor bytes: [UInt8], of type: any Codable.Type) {
-    guard let value = try? CBOR.decode(type, from: bytes), let json = try? JSON(encoding: value)
-    else {
-      self = ["unreadable": .string(Hex.encode(bytes))]
-      return
-    }
-    self = json
   }
 }
 

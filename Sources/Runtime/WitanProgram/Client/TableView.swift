@@ -1,4 +1,5 @@
 import Witan
+import WitanService
 import WitanText
 
 /// Converts between the bytes of a table and what a person reads and writes.
@@ -9,31 +10,8 @@ struct TableView: Sendable {
 
 extension TableView {
   init(named name: String?, in application: any NodeApplication.Type) throws {
-    let names = application.tables.map(\.name)
-    guard let layout = application.tables.first(where: { $0.name == name }) else {
-      let choices =
-        names.isEmpty
-        ? "list the tables in the application's settings"
-        : "give \(names.map(\.quotedIfNeeded).listed(by: "or"))"
-      throw Diagnostic(
-        name.map { "there is no table \($0.quoted)" } ?? "the name of a table is missing",
-        remedy: Suggestion.remedy(for: name ?? "", among: names) ?? choices)
-    }
-    self.init(layout: layout, application: application)
-  }
-
-  /// The prefix of the table or of one of its indexes, and the types of the parts that follow.
-  func order(byIndex name: String?) throws -> (prefix: [UInt8], parts: [any OrderedKey.Type]) {
-    guard let name else {
-      return (layout.prefix, layout.keyType == Done.self ? [] : keyParts(of: layout.keyType))
-    }
-    guard let index = layout.indexes.first(where: { $0.name == name }) else {
-      let names = layout.indexes.map(\.name.quotedIfNeeded)
-      throw Diagnostic(
-        "\(layout.name.quoted) has no index \(name.quoted)",
-        remedy: names.isEmpty ? "leave out --index" : "give \(names.listed(by: "or"))")
-    }
-    return (index.prefix, keyParts(of: index.fieldType))
+    self.init(
+      layout: try TableLayout(named: name, among: application.tables), application: application)
   }
 
   /// A word is JSON, but a string needs no quotes, and a public key may be given by its file.
@@ -51,13 +29,7 @@ extension TableView {
   }
 
   func rows(in list: RowList) -> [(key: JSON, value: JSON)] {
-    zip(list.keys, list.values).map { key, value in
-      var rest = key.dropFirst(layout.prefix.count)
-      return (
-        take(layout.keyType, from: &rest) ?? ["unreadable": .string(Hex.encode(Array(rest)))],
-        application.shown(JSON(cbor: value, of: layout.valueType))
-      )
-    }
+    layout.rows(in: list).map { (application.shown($0.key), application.shown($0.value)) }
   }
 
   /// Says exactly which rows a range covers. The range may come from a forger.
@@ -71,9 +43,8 @@ extension TableView {
       var rest = bound.dropFirst(range.prefix.count)
       var values: [JSON] = []
       for type in types {
-        guard let value = take(type, from: &rest) else { break }
-
-        values.append(value)
+        guard let value = JSON.takeKey(type, from: &rest) else { break }
+        values.append(application.shown(value))
       }
       return (
         rest.isEmpty ? values : values + [["bytes": .string(Hex.encode(Array(rest)))]], rest.isEmpty
@@ -90,28 +61,5 @@ extension TableView {
     }
     let names: JSON = ["table": .string(layout.name), "index": .optional(index?.name, JSON.string)]
     return (names.members + bounds.members).filter { $0.value != .null }
-  }
-
-  /// Removes a key from the front, if the bytes are exactly those of one.
-  private func take<Key: OrderedKey>(_ type: Key.Type, from bytes: inout ArraySlice<UInt8>) -> JSON?
-  {
-    var rest = bytes
-    guard let key = try? Key(key: &rest), [UInt8]().appending(key: key) + rest == Array(bytes),
-      let json = try? JSON(encoding: key)
-    else { return .none }
-    bytes = rest
-    return application.shown(json)
-  }
-}
-
-private func keyParts(of type: any OrderedKey.Type) -> [any OrderedKey.Type] {
-  (type as? any CompositeKey.Type)?.parts ?? [type]
-}
-
-private protocol CompositeKey { static var parts: [any OrderedKey.Type] { get } }
-
-extension Pair: CompositeKey {
-  fileprivate static var parts: [any OrderedKey.Type] {
-    keyParts(of: First.self) + keyParts(of: Second.self)
   }
 }

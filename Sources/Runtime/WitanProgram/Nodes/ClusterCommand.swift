@@ -66,8 +66,9 @@ struct ClusterCommand<Network: NetworkOptions>: Sendable {
       + Network.furtherPrograms(in: folder, httpBase: httpBase)
     for (index, program) in programs.enumerated() {
       let adversary = index == folder.peers.count - 1 ? adversary : nil
-      nodes.append(
-        (program, try program.start(adversary.map { ["--adversary", $0.rawValue] } ?? [])))
+      var arguments = adversary.map { ["--adversary", $0.rawValue] } ?? []
+      if index < folder.peers.count { arguments += try folder.doorArguments(of: program) }
+      nodes.append((program, try program.start(arguments)))
     }
     output.show(
       nodes.map { program, process in
@@ -81,7 +82,8 @@ struct ClusterCommand<Network: NetworkOptions>: Sendable {
       })
     output.line()
     output.line("Try: \(output.program) \(Network.suggestion(for: folder))")
-    output.line("The dashboards ask for the token in \(try folder.tokenFile().quotedPath).")
+    output.line(
+      "The dashboards and the doors ask for the token in \(try folder.tokenFile().quotedPath).")
     output.line("Ctrl-C stops the nodes.")
     while signals.next() == WITAN_SIGCHLD {
       for index in nodes.indices.reversed() {

@@ -13,6 +13,7 @@ import WitanText
 /// owner.key      the key with special rights in the application, if it has one
 /// r0/key         the replica's key
 /// r0/config      the settings of its node
+/// r0/door        the key and the token of its door
 /// r0/data        its data
 /// r0/log         its messages
 /// ```
@@ -87,6 +88,20 @@ package struct ClusterFolder: Sendable {
     witan_close(descriptor)
     try TextFile.write("\(Ed25519.SecretKey.generate().publicKey.hex)\n", to: file)
     return file
+  }
+
+  /// The options that open a node's door with the cluster's token. Its key is created if it is
+  /// missing.
+  func doorArguments(of node: Program) throws -> [String] {
+    let folder = "\(path)/\(node.name)/door"
+    if !witan_exists("\(folder)/app.key") {
+      if !witan_exists(folder) { try TextFile.makeFolder(folder) }
+      _ = try Self.makeKey("\(folder)/app.key")
+    }
+    let file = "\(folder)/app.token"
+    witan_close(witan_open(file, WITAN_O_WRONLY | WITAN_O_CREAT, 0o600))
+    try TextFile.write("\(ServiceOptions.token(in: tokenFile()))\n", to: file)
+    return ["--door", folder, "--one-token"]
   }
 
   /// A process of the cluster.

@@ -15,6 +15,8 @@ package enum NodeCommand {
     var peers: [Peer]?
     var follow: [Peer]?
     var gateway: Address?
+    var door: String?
+    var allowsOneToken = false
     var clientLimit: Int?
     var cacheBytes: UInt64?
     var gatewayRate: Int?
@@ -75,6 +77,10 @@ package enum NodeCommand {
       .option(
         "log", \.log, .oneOf(placeholder: "LEVEL"),
         "lowest level of log messages to print (default: info)"),
+      .option(
+        "door", \.door, .text("DIR", .files),
+        "folder with pairs of NAME.key and NAME.token; offers the application's API at --http (default: none)"
+      ),
       .option(
         "gateway", \.gateway, .portOrAddress,
         "public HTTP address for signed requests and proofs of public rows (default: none)"),
@@ -142,6 +148,9 @@ package enum NodeCommand {
       parameters: parameters + [
         config,
         .flag("print-config", \.printsConfig, "print the settings and their sources, and exit"),
+        .flag(
+          "one-token", \.allowsOneToken,
+          "let the door have the token of --token-file; only for trying things"),
       ] + others,
       examples: [
         Example("witan node run --config config", "runs a node of a cluster"),
@@ -171,7 +180,7 @@ package enum NodeCommand {
       var signals = Signals()
       // A node outlives the reader of its log.
       witan_ignore_broken_pipes()
-      let http = try options.service.http.map(options.service.configuration)
+      let http = try service(options)
       let application = try applications.find(for: configuration.genesis)
       let gateway = options.gateway.map { (address: $0, rate: options.gatewayRate) }
       try signals.run { [configuration] in
@@ -186,6 +195,17 @@ package enum NodeCommand {
       throw Diagnostic("--\(name) is missing", remedy: "give it, or a --config file that has it")
     }
     return value
+  }
+
+  private static func service(_ options: Options) throws -> ServiceConfiguration? {
+    var service = try options.service.http.map(options.service.configuration)
+    guard let folder = options.door else { return service }
+    guard service != nil else {
+      throw Diagnostic("--door needs --http", remedy: "give the address at which to serve it")
+    }
+    service?.door = try ServiceOptions.doorKeys(in: folder)
+    service?.allowsOneToken = options.allowsOneToken
+    return service
   }
 
   private static func configuration(_ options: Options) throws -> NodeConfiguration {

@@ -47,6 +47,22 @@ package struct ServiceOptions: Sendable {
     return configuration
   }
 
+  /// The pairs of files `NAME.key` and `NAME.token` in a folder.
+  static func doorKeys(in folder: String) throws -> [DoorKey] {
+    let names = try RealFileSystem().names(in: folder).compactMap { file in
+      [".key", ".token"].first(where: file.hasSuffix).map { String(file.dropLast($0.count)) }
+    }
+    guard !names.isEmpty else {
+      throw Diagnostic(
+        "it has no keys", remedy: "add a pair of files like app.key and app.token", in: folder)
+    }
+    return try Set(names).sorted().map { name in
+      try DoorKey(
+        token: token(in: "\(folder)/\(name).token"),
+        key: KeyFile.read("\(folder)/\(name).key", remedy: "create it with witan keygen"))
+    }
+  }
+
   package static func token(in file: String) throws -> String {
     let words = try TextFile.read(file, limit: 1 << 12).split { $0.isWhitespace }
     guard words.count == 1, words[0].count >= 16, words[0].allSatisfy(\.isASCII) else {
@@ -55,7 +71,7 @@ package struct ServiceOptions: Sendable {
         remedy: "create one with: (umask 077; openssl rand -hex 32 > FILE)", in: file)
     }
     let status = witan_stat(file)
-    guard status.exists, status.mode & 0o077 == 0 else {
+    guard status.exists, status.mode & 0o037 == 0 else {
       throw Diagnostic(
         "other users can read or change it", remedy: "call chmod 600 on it", in: file)
     }

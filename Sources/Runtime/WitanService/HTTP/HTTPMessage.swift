@@ -11,6 +11,8 @@ package struct HTTPRequest: Sendable {
   /// The header `Sec-Fetch-Site`.
   var site: String?
   var authorization: String?
+  /// The number of the door's key that belongs to the token.
+  var doorUser: Int?
   /// The announced size of the body.
   var length = 0
   package var query: [String: String] = [:]
@@ -42,6 +44,11 @@ package struct HTTPResponse: Error, Sendable {
 
   package static func json(_ value: JSON) -> HTTPResponse {
     HTTPResponse(.bytes(Array(value.text.utf8)), type: "application/json")
+  }
+
+  /// The response of a JSON-RPC server, which is nil after notifications.
+  static func rpc(_ answer: [UInt8]?) -> HTTPResponse {
+    HTTPResponse(.bytes(answer ?? []), type: "application/json", status: answer == nil ? 204 : 200)
   }
 
   package func with(_ name: String, _ value: String) -> HTTPResponse {

@@ -5,49 +5,103 @@ import Witan
 import WitanNode
 import WitanText
 
-/// An HTTP/1.1 server on libmicrohttpd. Each connection has a thread, so a slow request delays no
-/// other.
+/// An HTTP/1.1 server on libmicrohttpd. One thread reads and writes all connections. While a request
+/// waits for its response, its connection is suspended, so a slow request delays no other.
 package final class HTTPServer {
   /// The address with the port that the system chose.
   package let address: Address
   private let daemon: OpaquePointer
   private let context: Context
 
-  private final class Context {
+  /// A request from its headers to its response.
+  private final class Upload: @unchecked Sendable {
+    // Unchecked: other threads use it only under `Context.suspended`, while the library doesn't.
+
+    let connection: OpaquePointer
+    var request: HTTPRequest
+    let limit: Int
+    var received = 0
+    /// The bytes for which the service has given room.
+    var reserved = 0
+    var task: Task<Void, Never>?
+    var response: HTTPResponse?
+
+    init(_ request: HTTPRequest, limit: Int, on connection: OpaquePointer) {
+      self.connection = connection
+      self.request = request
+      self.limit = limit
+    }
+  }
+
+  private final class Context: Sendable {
     let handler: Service
     private let limit: Int
     /// The open connections, oldest first.
     private let open = Mutex<[(socket: Int32, origin: UInt64)]>([])
+    /// The sockets that have shown a token of the door.
+    private let trusted = Mutex<Set<Int32>>([])
+    /// The requests that wait for their responses. Nil once the server stops.
+    private let suspended = Mutex<[ObjectIdentifier: Upload]?>([:])
 
     init(_ handler: Service, limit: Int) {
       self.handler = handler
       self.limit = limit
     }
 
-    /// If there are too many, ends the oldest connection of the address that has most.
+    /// If there are too many, ends the oldest untrusted connection of the address that has most.
     func add(_ socket: Int32, from origin: UInt64) {
       open.withLock { open in
         open.append((socket, origin))
         guard open.count > limit else { return }
-        let counts = Dictionary(open.map { ($0.origin, 1) }, uniquingKeysWith: +)
+        let trusted = trusted.withLock { $0 }
+        let others = open.filter { !trusted.contains($0.socket) }
+        let counts = Dictionary(others.map { ($0.origin, 1) }, uniquingKeysWith: +)
         let most = counts.values.max()
-        guard let index = open.firstIndex(where: { counts[$0.origin] == most }) else { return }
-        witan_shutdown(open.remove(at: index).socket)
+        guard let oldest = others.first(where: { counts[$0.origin] == most }) else { return }
+        open.removeAll { $0.socket == oldest.socket }
+        witan_shutdown(oldest.socket)
       }
     }
 
+    func trust(_ socket: Int32) { trusted.withLock { _ = $0.insert(socket) } }
+
     /// The library closes the socket only afterwards.
-    func remove(_ socket: Int32) { open.withLock { $0.removeAll { $0.socket == socket } } }
-  }
+    func remove(_ socket: Int32) {
+      open.withLock { $0.removeAll { $0.socket == socket } }
+      trusted.withLock { _ = $0.remove(socket) }
+    }
 
-  /// A request whose body is being read.
-  private final class Upload {
-    var request: HTTPRequest
-    let limit: Int
+    /// Suspends a connection until the service has its response. Returns false if the server stops.
+    func suspend(_ upload: Upload) -> Bool {
+      suspended.withLock { suspended in
+        guard suspended != nil else { return false }
+        suspended?[ObjectIdentifier(upload)] = upload
+        MHD_suspend_connection(upload.connection)
+        let request = upload.request
+        upload.task = Task { resume(upload, with: await handler.respondInBackground(to: request)) }
+        return true
+      }
+    }
 
-    init(_ request: HTTPRequest, limit: Int) {
-      self.request = request
-      self.limit = limit
+    private func resume(_ upload: Upload, with response: HTTPResponse) {
+      suspended.withLock { suspended in
+        guard suspended?.removeValue(forKey: ObjectIdentifier(upload)) != nil else {
+          if case .file(let descriptor, _) = response.body { witan_close(descriptor) }
+          return
+        }
+        upload.response = response
+        MHD_resume_connection(upload.connection)
+      }
+    }
+
+    /// The library must not stop while a connection is suspended.
+    func abandonRequests() {
+      suspended.withLock { suspended in
+        for upload in (suspended.take() ?? [:]).values {
+          upload.task?.cancel()
+          MHD_resume_connection(upload.connection)
+        }
+      }
     }
   }
 
@@ -73,37 +127,38 @@ package final class HTTPServer {
         server.remove(socket)
       }
     }
-    let ended: MHD_RequestCompletedCallback = { _, _, state, _ in
-      if let upload = state?.pointee { Unmanaged<Upload>.fromOpaque(upload).release() }
+    let ended: MHD_RequestCompletedCallback = { context, _, state, _ in
+      guard let context, let upload = state?.pointee else { return }
+      let server = Unmanaged<Context>.fromOpaque(context).takeUnretainedValue()
+      server.handler.release(
+        bytes: Unmanaged<Upload>.fromOpaque(upload).takeRetainedValue().reserved)
       state?.pointee = nil
     }
     let options: [any CVarArg] = [
       MHD_OPTION.LISTEN_SOCKET.rawValue, listener.socket,
-      // Evicted connections count until their threads have ended.
+      // Evicted connections count until their requests have ended.
       MHD_OPTION.CONNECTION_LIMIT.rawValue, UInt32(clamping: 2 * connections + 64),
       MHD_OPTION.NOTIFY_CONNECTION.rawValue, unsafeBitCast(changed, to: OpaquePointer.self),
       OpaquePointer(pointer),
       MHD_OPTION.CONNECTION_TIMEOUT.rawValue, Self.idleSeconds,
-      MHD_OPTION.THREAD_STACK_SIZE.rawValue, 16 << 20,
-      MHD_OPTION.NOTIFY_COMPLETED.rawValue, unsafeBitCast(ended, to: OpaquePointer.self), 0,
+      MHD_OPTION.NOTIFY_COMPLETED.rawValue, unsafeBitCast(ended, to: OpaquePointer.self),
+      OpaquePointer(pointer),
       MHD_OPTION.END.rawValue,
     ]
-    let flags = [
-      MHD_USE_THREAD_PER_CONNECTION, MHD_USE_INTERNAL_POLLING_THREAD, MHD_USE_POLL, MHD_USE_ITC,
-    ].reduce(0) { $0 | $1.rawValue }
+    let flags = MHD_USE_AUTO_INTERNAL_THREAD.rawValue | MHD_ALLOW_SUSPEND_RESUME.rawValue
     let handle: MHD_AccessHandlerCallback = {
       context, connection, path, method, _, data, size, state in
       guard let context, let connection, let path, let method, let size, let state else {
         return .NO
       }
-      let handler = Unmanaged<Context>.fromOpaque(context).takeUnretainedValue().handler
+      let server = Unmanaged<Context>.fromOpaque(context).takeUnretainedValue()
       guard let upload = state.pointee else {
         let request = HTTPRequest(String(cString: method), String(cString: path), on: connection)
-        return HTTPServer.begin(request, on: connection, handler, state)
+        return HTTPServer.begin(request, on: connection, server, state)
       }
       return HTTPServer.read(
         UnsafeRawBufferPointer(start: data, count: exchange(&size.pointee, with: 0)),
-        of: Unmanaged<Upload>.fromOpaque(upload).takeUnretainedValue(), on: connection, handler)
+        of: Unmanaged<Upload>.fromOpaque(upload).takeUnretainedValue(), server)
     }
     guard
       let daemon = withVaList(
@@ -114,32 +169,52 @@ package final class HTTPServer {
     self.daemon = daemon
   }
 
-  /// Waits for the requests in progress, and closes all connections.
-  deinit { withExtendedLifetime(context) { MHD_stop_daemon(daemon) } }
+  /// Closes all connections. The requests in progress get no response.
+  deinit {
+    context.abandonRequests()
+    withExtendedLifetime(context) { MHD_stop_daemon(daemon) }
+  }
 
   fileprivate static func origin(of connection: OpaquePointer) -> UInt64 {
     witan_client_address(connection).map { witan_origin($0) } ?? 0
   }
 
   private static func begin(
-    _ request: HTTPRequest, on connection: OpaquePointer, _ handler: Service,
+    _ request: consuming HTTPRequest, on connection: OpaquePointer, _ server: Context,
     _ state: UnsafeMutablePointer<UnsafeMutableRawPointer?>
   ) -> MHD_Result {
+    request.doorUser = server.handler.doorUser(of: request)
+    if request.doorUser != nil { server.trust(witan_socket(connection)) }
     do {
-      let upload = Upload(request, limit: try handler.admit(request))
-      state.pointee = Unmanaged.passRetained(upload).toOpaque()
+      let limit = try server.handler.admit(request)
+      state.pointee = Unmanaged.passRetained(Upload(request, limit: limit, on: connection))
+        .toOpaque()
       return .YES
     } catch { return send(error, over: connection) }
   }
 
-  /// Takes a part of the body. An empty part ends it.
+  /// Takes a part of the body. An empty part ends it, and comes again when the response is ready.
   private static func read(
-    _ part: UnsafeRawBufferPointer, of upload: Upload, on connection: OpaquePointer,
-    _ handler: Service
+    _ part: UnsafeRawBufferPointer, of upload: Upload, _ server: Context
   ) -> MHD_Result {
-    guard !part.isEmpty else { return send(handler.respond(to: upload.request), over: connection) }
+    guard !part.isEmpty else {
+      if let response = upload.response.take() { return send(response, over: upload.connection) }
+      return server.suspend(upload) ? .YES : .NO
+    }
     // A body in chunks announces no size. The library can't respond before its end.
-    guard upload.request.body.count + part.count <= upload.limit else { return .NO }
+    upload.received += part.count
+    guard upload.received <= upload.limit else { return .NO }
+    guard upload.response == nil else { return .YES }
+    if upload.request.doorUser != nil {
+      guard server.handler.reserve(bytes: part.count) else {
+        // Give the room back at once, or large bodies that arrive together would all be refused.
+        server.handler.release(bytes: exchange(&upload.reserved, with: 0))
+        upload.request.body = []
+        upload.response = server.handler.refuseAsBusy(upload.request)
+        return .YES
+      }
+      upload.reserved += part.count
+    }
     upload.request.body += part
     return .YES
   }

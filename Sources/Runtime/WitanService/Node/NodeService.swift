@@ -5,7 +5,7 @@ import WitanEvents
 import WitanNode
 import WitanText
 
-/// A node with JSON-RPC, metrics, health checks and the dashboard over HTTP.
+/// A node with JSON-RPC, its door, metrics, health checks and the dashboard over HTTP.
 ///
 /// ```swift
 /// let service = try NodeService(Guestbook(), configuration, ServiceConfiguration())
@@ -16,6 +16,7 @@ public final class NodeService<App: ReplicatedApplication>: Sendable {
   let configuration: NodeConfiguration
   let hooks: ServiceHooks<App>
   private let http: ServiceConfiguration
+  private let door: Door<App>?
   let recorder: NodeRecorder
   private let past: Mutex<NodeHistory>
   private let checked: Mutex<NodeHealth>
@@ -31,6 +32,12 @@ public final class NodeService<App: ReplicatedApplication>: Sendable {
     recorder = NodeRecorder(of: replica, in: configuration.genesis, hook: hooks.record)
     observed.observer = recorder
     node = try Node(application, observed)
+    guard http.allowsOneToken || !http.door.contains(where: { $0.token == http.token }) else {
+      throw Diagnostic(
+        "the door has the operator's token, so anyone who watches the node could spend",
+        remedy: "give the door a token of its own")
+    }
+    door = http.door.isEmpty ? nil : try Door(of: node, keys: http.door)
     self.configuration = configuration
     self.http = http
     self.hooks = hooks
@@ -47,8 +54,18 @@ public final class NodeService<App: ReplicatedApplication>: Sendable {
     var offer = Service.Offer()
     offer.methods = methods
     offer.routes = routes
-    let server = try Service(offer, http).start()
-    node.countInMemoryBound(http: http.connections)
+    offer.door = door
+    offer.fallback = { [hasDoor = door != nil] call, _ in
+      guard call.method.hasPrefix("app_") else { return .none }
+      throw RPCFailure.unauthorised(
+        hasDoor
+          ? "send a token of the door as Authorization: Bearer TOKEN"
+          : "this node has no door; start it with --door")
+    }
+    let service = Service(offer, http)
+    let server = try service.start()
+    // The door's connections have no threads, which leaves room for its bodies and tickets.
+    node.countInMemoryBound(http: service.connections)
     let isOver = ConditionLock(false)
     let checker = try SystemThread { [self] in checkRegularly(until: isOver) }
     bound.withLock { $0 = server.address }

@@ -27,21 +27,84 @@ package struct JSONRPC: Sendable {
 
   package init() {}
 
+  /// A request whose calls are being answered, one after the other.
+  struct Exchange {
+    fileprivate enum Form { case short, single, batch }
+
+    fileprivate let form: Form
+    fileprivate let answerLimit: Int
+    fileprivate var calls: ArraySlice<JSON>
+    fileprivate var answers: [UInt8] = []
+
+    /// The next valid call, whose result must be passed to `record(_:)`.
+    mutating func nextCall() -> Call? {
+      while let asked = calls.first {
+        if form == .short { return JSONRPC.shortCall(asked) }
+        do throws(RPCFailure) {
+          let call = try JSONRPC.call(asked)
+          if answers.count < answerLimit { return call }
+          record(.failure(.tooLarge))
+        } catch {
+          calls.removeFirst()
+          add(JSONRPC.response(error, to: .null))
+        }
+      }
+      return nil
+    }
+
+    mutating func record(_ result: Result<JSON, RPCFailure>) {
+      // A notification has no ID, and gets no response.
+      guard let asked = calls.popFirst(), let id = form == .short ? JSON.null : asked["id"] else {
+        return
+      }
+      switch result {
+      case .success(let value):
+        add(form == .short ? value : ["jsonrpc": "2.0", "result": value, "id": id])
+      case .failure(let failure): add(JSONRPC.response(failure, to: id))
+      }
+    }
+
+    private mutating func add(_ response: JSON) {
+      if form == .batch { answers.append(UInt8(ascii: answers.isEmpty ? "[" : ",")) }
+      answers += response.text.utf8
+    }
+
+    /// Nil if the request has only notifications.
+    var response: [UInt8]? {
+      answers.isEmpty ? nil : form == .batch ? answers + [UInt8(ascii: "]")] : answers
+    }
+  }
+
   /// Answers a request; nil if it has only notifications.
   package func answer(
     _ body: [UInt8], by method: (Call) throws(RPCFailure) -> JSON
   ) -> [UInt8]? {
+    var exchange = exchange(for: body)
+    while let call = exchange.nextCall() {
+      do { exchange.record(.success(try method(call))) } catch { exchange.record(.failure(error)) }
+    }
+    return exchange.response
+  }
+
+  func exchange(for body: [UInt8]) -> Exchange {
     do throws(RPCFailure) {
       let asked = try read(body)
-      if let short = Self.shortCall(asked) { return Self.bytes(of: try method(short)) }
-      guard let calls = asked.array else { return respond(to: asked, by: method).map(Self.bytes) }
+      guard let calls = asked.array else {
+        let form: Exchange.Form = Self.shortCall(asked) == nil ? .single : .short
+        return Exchange(form: form, answerLimit: .max, calls: [asked])
+      }
       guard (1...batchLimit).contains(calls.count) else {
         throw RPCFailure.invalid("a batch has 1 to \(batchLimit) calls, and this \(calls.count)")
       }
-      return respond(to: calls, by: method)
+      return Exchange(form: .batch, answerLimit: answerLimit, calls: calls[...])
     } catch {
-      return Self.bytes(of: Self.response(error, to: .null))
+      return Exchange(form: .single, answerLimit: 0, calls: [], answers: Self.response(error))
     }
+  }
+
+  /// The response to a request that is refused as a whole.
+  static func response(_ failure: RPCFailure) -> [UInt8] {
+    Array(response(failure, to: .null).text.utf8)
   }
 
   private func read(_ body: [UInt8]) throws(RPCFailure) -> JSON {
@@ -53,38 +116,6 @@ package struct JSONRPC: Sendable {
     }
     do throws(JSON.Malformed) { return try JSON(parsing: text) } catch {
       throw .unreadable("after \(error.offset) bytes \(error.expected) should follow")
-    }
-  }
-
-  private func respond(
-    to calls: [JSON], by method: (Call) throws(RPCFailure) -> JSON
-  ) -> [UInt8]? {
-    var answers: [UInt8] = []
-    for call in calls {
-      let response =
-        answers.count < answerLimit
-        ? respond(to: call, by: method)
-        : respond(to: call) { (_: Call) throws(RPCFailure) -> JSON in throw .tooLarge }
-      guard let response else { continue }
-      answers.append(UInt8(ascii: answers.isEmpty ? "[" : ","))
-      answers += response.text.utf8
-    }
-    return answers.isEmpty ? nil : answers + [UInt8(ascii: "]")]
-  }
-
-  /// The response to a call; nil to a notification.
-  private func respond(
-    to asked: JSON, by method: (Call) throws(RPCFailure) -> JSON
-  ) -> JSON? {
-    let call: Call
-    do throws(RPCFailure) { call = try Self.call(asked) } catch {
-      return Self.response(error, to: .null)
-    }
-    do throws(RPCFailure) {
-      let result = try method(call)
-      return asked["id"].map { id -> JSON in ["jsonrpc": "2.0", "result": result, "id": id] }
-    } catch {
-      return asked["id"].map { Self.response(error, to: $0) }
     }
   }
 
@@ -113,10 +144,8 @@ package struct JSONRPC: Sendable {
   private static func response(_ failure: RPCFailure, to id: JSON) -> JSON {
     let error: JSON = [
       "code": .count(failure.code), "message": .string(failure.message),
-      "data": .string(failure.detail),
+      "data": failure.data ?? .string(failure.detail),
     ]
     return ["jsonrpc": "2.0", "error": error, "id": id]
   }
-
-  private static func bytes(of value: JSON) -> [UInt8] { Array(value.text.utf8) }
 }

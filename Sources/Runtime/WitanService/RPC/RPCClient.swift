@@ -40,7 +40,8 @@ public struct RPCClient: Sendable, CustomStringConvertible {
       throw failure("it answered \(String(text.prefix { !$0.isNewline }).quoted)")
     }
     throw RPCFailure(
-      code: Int(code), message: error["message"]?.string ?? "", detail: error["data"]?.string ?? "")
+      code: Int(code), message: error["message"]?.string ?? "",
+      detail: error["data"].map { $0.string ?? $0.text } ?? "")
   }
 
   /// Waits on a thread of its own.

@@ -9,6 +9,8 @@ public struct RPCFailure: Error, Hashable, Sendable, CustomStringConvertible {
   public let message: String
   /// The problem, and how to fix it.
   public let detail: String
+  /// The response's `data`, if that is more than the detail.
+  var data: JSON?
 
   public init(code: Int, message: String, detail: String) {
     self.code = code

@@ -30,7 +30,7 @@ public struct RPCMethod: Sendable {
 
   /// The parameters of a call by name. Each has been checked against its schema.
   public struct Arguments {
-    fileprivate var values: [String: JSON] = [:]
+    var values: [String: JSON] = [:]
 
     public subscript(name: String) -> JSON { values[name] ?? .null }
     public func count(_ name: String) -> Int { Int(clamping: self[name].unsigned ?? 0) }
@@ -38,10 +38,9 @@ public struct RPCMethod: Sendable {
     public func bytes(_ name: String) -> [UInt8] { self[name].bytes ?? [] }
   }
 
-  public let name: String
-  package let result: Schema
-  let summary: String
-  let parameters: [Parameter]
+  public var name: String { signature.name }
+  package var result: Schema { signature.result }
+  let signature: RPCSignature
   let cost: Cost
   let needsToken: Bool
   /// May throw a `RPCFailure`, or a `Diagnostic` about the parameters.
@@ -53,63 +52,16 @@ public struct RPCMethod: Sendable {
     cost: Cost = .medium, needsToken: Bool = true,
     _ handler: @escaping @Sendable (Arguments) throws -> JSON
   ) {
-    self.name = name
-    self.summary = summary
-    self.parameters = parameters
-    self.result = result
+    let remarks: JSON = ["x-cost": .count(cost.rawValue), "x-needs-token": .bool(needsToken)]
+    signature = RPCSignature(name, summary, parameters, result: result, remarks: remarks)
     self.cost = cost
     self.needsToken = needsToken
     self.handler = handler
   }
 
   package func call(_ given: JSON?) throws(RPCFailure) -> JSON {
-    let arguments = try arguments(given ?? [])
+    let arguments = try signature.arguments(given)
     return try RPCFailure.catching { try handler(arguments) }
-  }
-
-  private func arguments(_ given: JSON) throws(RPCFailure) -> Arguments {
-    let names = parameters.map(\.name)
-    let isKnown: Bool =
-      switch given {
-      case .array(let values): values.count <= names.count
-      case .object(let members): members.allSatisfy { names.contains($0.key) }
-      default: false
-      }
-    guard isKnown else {
-      throw .parameters(
-        "\(name) takes \(names.isEmpty ? "no parameters" : names.listed(by: "and"))")
-    }
-    var arguments = Arguments()
-    for (index, parameter) in parameters.enumerated() {
-      let value = given.array.map { $0.dropFirst(index).first } ?? given[parameter.name]
-      if let value, value != .null {
-        guard parameter.schema.accepts(value) else {
-          throw .parameters("\(parameter.name) must be \(parameter.schema.words)")
-        }
-        arguments.values[parameter.name] = value
-      } else if let fallback = parameter.fallback {
-        arguments.values[parameter.name] = fallback
-      } else {
-        throw .parameters("\(parameter.name) is missing; give \(parameter.schema.words)")
-      }
-    }
-    return arguments
-  }
-
-  /// The method in an OpenRPC document.
-  var description: JSON {
-    let parameters = parameters.map { parameter -> JSON in
-      let usual = parameter.fallback.flatMap { $0 == .null ? nil : " (default: \($0.text))" }
-      return [
-        "name": .string(parameter.name), "summary": .string(parameter.help + (usual ?? "")),
-        "required": .bool(parameter.fallback == nil), "schema": parameter.schema.json,
-      ]
-    }
-    return [
-      "name": .string(name), "summary": .string(summary), "params": .array(parameters),
-      "result": ["name": "result", "schema": result.json], "x-cost": .count(cost.rawValue),
-      "x-needs-token": .bool(needsToken),
-    ]
   }
 }
 

@@ -18,6 +18,11 @@ public indirect enum Schema: Sendable {
   case list(Schema)
   /// An object with exactly these members.
   case object([(key: String, value: Schema)])
+  /// A JSON Schema that only describes a value. The method has to check it.
+  case described(JSON)
+
+  /// A definition of the application's JSON Schema.
+  static func reference(_ name: String) -> Schema { described(["$ref": "#/$defs/\(name)"]) }
 
   public static let count = integer(0...UInt64.max)
   /// A digest or a public key.
@@ -27,7 +32,7 @@ public indirect enum Schema: Sendable {
 
   package func accepts(_ value: JSON) -> Bool {
     switch self {
-    case .any: true
+    case .any, .described: true
     case .flag: value.bool != nil
     case .integer(let range): value.unsigned.map(range.contains) ?? false
     case .number: value.real != nil
@@ -44,7 +49,7 @@ public indirect enum Schema: Sendable {
   /// The expected value, for error messages.
   var words: String {
     switch self {
-    case .any: "any value"
+    case .any, .described: "a value"
     case .flag: "true or false"
     case .integer(let range): "a whole number from \(range.lowerBound) to \(range.upperBound)"
     case .number: "a number"
@@ -60,6 +65,7 @@ public indirect enum Schema: Sendable {
   var json: JSON {
     switch self {
     case .any: [:]
+    case .described(let schema): schema
     case .flag: ["type": "boolean"]
     case .integer(let range):
       [

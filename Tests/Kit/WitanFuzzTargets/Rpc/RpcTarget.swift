@@ -23,6 +23,24 @@ extension FuzzTarget {
   }
 }
 
+/// An application whose commands, keys and indexes have many forms, for the parser of the door.
+private struct Catalogue: ReplicatedApplication {
+  indirect enum Command: Codable, Sendable {
+    case put(name: String, item: Item, tags: [String: Int], wait: Duration?)
+    case all(commands: [Command])
+  }
+
+  struct Item: Codable {
+    let size: Int64
+    let code: [UInt8]
+  }
+
+  static let items = Table<Pair<String, UInt64>, Item>("items").indexed(by: \.code, "code")
+  static let settings = Settings(name: "catalogue", tables: [items, Row<Int>("count")])
+
+  func apply(_ command: Command, in tx: inout Transaction) -> Done { Done() }
+}
+
 /// A server with some data, and checks for its responses.
 enum RpcChecks {
   /// Two validators, one of which missed its duty.
@@ -51,8 +69,19 @@ enum RpcChecks {
 
   private static let method = RPCMethod.getSlashable(memory: 100) { watch.report(window: $0).json }
 
+  private static let door = DoorMethods<Catalogue>()
+
+  /// Whether the members can decode the commands that the door has accepted.
+  private static func isSendable(_ operation: DoorOperation) -> Bool {
+    guard case .submit(let call, _, _) = operation, case .commands(let commands) = call.kind else {
+      return true
+    }
+    return commands.allSatisfy { (try? CBOR.decode(Catalogue.Command.self, from: $0)) != nil }
+  }
+
   static func answer(_ body: [UInt8]) -> [UInt8]? {
     JSONRPC().answer(body) { (call) throws(RPCFailure) in
+      if let operation = try door.operation(of: call) { return .bool(isSendable(operation)) }
       guard call.method == method.name else { throw .unknown(call.method, among: [method.name]) }
       return try method.call(call.parameters)
     }
@@ -101,6 +130,7 @@ enum RpcChecks {
     let (result, error) = (response["result"], response["error"])
     try expect(
       (result == nil) != (error == nil), "form", "the response needs either a result or an error")
+    try expect(result != false, "door", "the door accepts a command that members can't decode")
     if let error {
       guard case .integer(let code)? = error["code"] else {
         throw Finding("form", "an error has no code")
@@ -114,16 +144,22 @@ enum RpcChecks {
       "no call has the id \(id.text)")
   }
 
-  /// A call, and a batch with a call, a notification and an invalid call.
+  /// A call, a batch with a call, a notification and an invalid call, and calls of the door.
   static let bodies: [[UInt8]] = [
     #"{"jsonrpc":"2.0","method":"node_getSlashable","params":[5],"id":1}"#,
     #"[{"jsonrpc":"2.0","method":"node_getSlashable","params":{"window":1},"id":"a"},"#
       + #"{"jsonrpc":"2.0","method":"m"},7]"#,
+    #"{"jsonrpc":"2.0","method":"app_call","id":1,"params":[{"all":{"commands":[{"put":"#
+      + #"{"name":"a","item":{"size":"-7","code":"00ff"},"tags":{"b":1},"wait":0.5}}]}},"t-1"]}"#,
+    #"{"jsonrpc":"2.0","method":"app_list","id":1,"params":{"table":"items","parts":["a"],"#
+      + #""from":1,"below":"9","after":"00","reverse":true}}"#,
   ].map { Array($0.utf8) }
 
   static let words: [[UInt8]] = [
     #"{"method":"node_getSlashable"}"#, #""jsonrpc":"2.0""#, #""method":"#, #""params":"#,
-    #""id":"#, #""window":"#, "node_getSlashable", "null", "true", "false", "-0", "1e9", "1.5",
+    #""id":"#, #""window":"#, "node_getSlashable", "app_read", "app_callAtomically",
+    "app_getEvents", #""index":"code""#, #""prefix":"#, #""key":"#, "null", "true", "false", "-0",
+    "1e9", "1.5",
     "18446744073709551615", #"\u0000"#, #"\ud800"#, #"\udc00"#, #"\""#, "[[[[", "{\"a\":", "},{",
     "[]",
     "{}",

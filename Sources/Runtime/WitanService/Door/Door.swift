@@ -1,0 +1,312 @@
+import Synchronization
+import Witan
+import WitanClient
+import WitanNode
+import WitanText
+
+/// A door, whichever application it has.
+protocol AnyDoor: Sendable {
+  var signatures: [RPCSignature] { get }
+  /// The application's JSON Schema.
+  var schema: JSON { get }
+
+  /// The number of the key that belongs to the token in a header `Authorization`.
+  func user(with authorization: String) -> Int?
+  /// Returns nil if the door has no such method.
+  func answer(_ call: JSONRPC.Call, of user: Int) async throws(RPCFailure) -> JSON?
+}
+
+enum DoorLimits {
+  /// The further connections that a service with a door accepts.
+  static let connections = 1_024
+  /// The size of all bodies that are being read or answered.
+  static let bodyBytes = 8 << 20
+  /// The size of responses after which the rest of a batch is refused.
+  static let answerBytes = 128 << 10
+  /// The commands and the reads that may wait at a time. Each key gets an equal part of both, so
+  /// that a flood with one token leaves room for the others.
+  static let commands = 2_048
+  static let reads = 1_024
+  /// The memory for the outcomes of tickets, of which each key gets an equal part too.
+  static let ticketBytes = 64 << 20
+}
+
+/// Serves an application's API to the node's own organisation. The node signs the calls, and
+/// verifies their results, as any client does.
+final class Door<App: ReplicatedApplication>: AnyDoor {
+  private typealias Outcome = Result<JSON, RPCFailure>
+
+  /// A key, and the calls of its tokens.
+  private final class User: Sendable {
+    let key: Ed25519.SecretKey
+    let tickets: Mutex<TicketBook<Task<Outcome, Never>>>
+    let waiting = Mutex((commands: 0, reads: 0))
+    let client = Mutex<(client: ApplicationClient<App>, since: Micros)?>(nil)
+
+    init(_ key: Ed25519.SecretKey, ticketBytes: Int) {
+      self.key = key
+      let name = Hex.encode((0..<12).map { _ in UInt8.random(in: 0 ... .max) })
+      tickets = Mutex(TicketBook(name: name, byteLimit: ticketBytes))
+    }
+  }
+
+  private let node: Node<App>
+  private let methods = DoorMethods<App>()
+  private let users: [User]
+  /// The users by the digests of their headers. The time of a look-up reveals nothing about a token.
+  private let tokens: [Digest: Int]
+
+  init(of node: Node<App>, keys: [DoorKey]) throws(Diagnostic) {
+    var distinct: [Ed25519.SecretKey] = []
+    var tokens: [Digest: Int] = [:]
+    let members = node.configuration.genesis.members.members.map(\.key)
+    for entry in keys {
+      let key = entry.key.publicKey
+      guard key != node.configuration.key.publicKey, !members.contains(key) else {
+        throw Diagnostic("a key of the door is a node's key", remedy: "create a new key for it")
+      }
+      let user = distinct.firstIndex { $0.publicKey == key } ?? distinct.count
+      if user == distinct.count { distinct.append(entry.key) }
+      guard entry.token.count >= 16,
+        tokens.updateValue(user, forKey: Self.digest(of: "Bearer \(entry.token)")) == nil
+      else {
+        throw Diagnostic(
+          "a token of the door is short, or is given twice",
+          remedy: "create each one with: openssl rand -hex 32")
+      }
+    }
+    guard distinct.count <= ApplicationClient<App>.sharingLimit else {
+      throw Diagnostic(
+        "the door has \(distinct.count) keys",
+        remedy: "give at most \(ApplicationClient<App>.sharingLimit)")
+    }
+    self.node = node
+    self.tokens = tokens
+    users = distinct.map { User($0, ticketBytes: DoorLimits.ticketBytes / distinct.count) }
+  }
+
+  private static func digest(of header: String) -> Digest { SHA256.hash(Array(header.utf8)) }
+
+  var signatures: [RPCSignature] { methods.signatures }
+  var schema: JSON { JSON(schemaOf: App.self) }
+
+  func user(with authorization: String) -> Int? { tokens[Self.digest(of: authorization)] }
+
+  func answer(_ call: JSONRPC.Call, of number: Int) async throws(RPCFailure) -> JSON? {
+    let user = users[number]
+    guard let operation = try methods.operation(of: call) else { return .none }
+    switch operation {
+    case .getKey: return .string(user.key.publicKey.hex)
+    case .getTickets(let count):
+      return .strings(user.tickets.withLock { book in (0..<count).map { _ in book.issue() } })
+    case .submit(let call, let isTransaction, nil):
+      return try await submit(call, isTransaction: isTransaction, for: user).get()
+    case .submit(let call, let isTransaction, let ticket?):
+      let task = try submitOnce(call, isTransaction: isTransaction, for: user, ticket: ticket)
+      // Only the end of the service cancels a call.
+      return try await withTaskCancellationHandler {
+        await task.value
+      } onCancel: {
+        task.cancel()
+      }.get()
+    case .ask(let call): return try await read(for: user) { try await ask(call, with: $0) }
+    case .read(let table, let range):
+      return try await read(for: user) { client in
+        let outcome = try await client.perform(.read(range, limit: 1))
+        let row = table.rows(in: try outcome.value(or: Never.self)).first
+        return ["value": row?.value ?? .null, "block": .count(outcome.block.rawValue)]
+      }
+    case .list(let table, let range, let count):
+      return try await read(for: user) { try await list(range, of: table, count: count, with: $0) }
+    case .prove(let range, let count):
+      return try await read(for: user) { client in
+        ["proof": .string(Hex.encode(try await client.prove(range, limit: count).encoded))]
+      }
+    case .getEvents(let cursor, let wait):
+      return try await read(for: user) { try await events(after: cursor, wait: wait, with: $0) }
+    }
+  }
+
+  /// Getting a client from the node interrupts the replica's thread, but it also renews the
+  /// client's trust in the members. It is therefore done once a minute.
+  private func client(of user: User) async throws(RPCFailure) -> ApplicationClient<App> {
+    let now = SystemClock.uptime
+    if let (client, since) = user.client.withLock({ $0 }), now - since < .seconds(60) {
+      return client
+    }
+    do {
+      let client = try await node.client(user.key)
+      user.client.withLock { $0 = (client, now) }
+      return client
+    } catch { throw .unavailable("the node can't send calls: \(error)") }
+  }
+
+  /// Runs `body` with the user's client, unless too many of its calls wait.
+  private func withClient(
+    of user: User, isRead: Bool, _ body: (ApplicationClient<App>) async throws -> JSON
+  ) async -> Outcome {
+    func count(_ change: Int) -> Int {
+      user.waiting.withLock { waiting in
+        if isRead { waiting.reads += change } else { waiting.commands += change }
+        return isRead ? waiting.reads : waiting.commands
+      }
+    }
+    let limit = (isRead ? DoorLimits.reads : DoorLimits.commands) / users.count
+    defer { _ = count(-1) }
+    guard count(1) <= limit else {
+      return .failure(DoorError.busy.failure("\(limit) calls of this key wait already; try again"))
+    }
+    do { return .success(try await body(client(of: user))) } catch {
+      return .failure(DoorError.failure(for: error, isRead: isRead))
+    }
+  }
+
+  // MARK: Commands
+
+  private func submit(_ call: ClientCall, isTransaction: Bool, for user: User) async -> Outcome {
+    await withClient(of: user, isRead: false) { client in
+      let outcome = try await client.perform(call)
+      let replies = try Self.values(in: outcome, of: App.Reply.self)
+      let block = JSON.count(outcome.block.rawValue)
+      let receipt = JSON.optional(outcome.receipt) { .string(Hex.encode($0.encoded)) }
+      return isTransaction
+        ? ["replies": .array(replies), "block": block, "receipt": receipt]
+        : ["reply": replies[0], "block": block, "receipt": receipt]
+    }
+  }
+
+  /// The task that runs the ticket's call. It is started only if the ticket is unused.
+  private func submitOnce(
+    _ call: ClientCall, isTransaction: Bool, for user: User, ticket: String
+  ) throws(RPCFailure) -> Task<Outcome, Never> {
+    var writer = ByteWriter()
+    if case .commands(let commands) = call.kind {
+      for command in commands { writer.write(bytes: command) }
+    }
+    let digest = SHA256.hash(writer.bytes + [isTransaction ? 1 : 0, call.needsReceipt ? 1 : 0])
+    return try user.tickets.withLock { (book) throws(RPCFailure) in
+      switch try book.status(of: ticket, for: digest) {
+      case .used(let task): return task
+      case .forgotten:
+        throw DoorError.unknown.failure(
+          "the node doesn't know this ticket any more, and won't run it; read the state to find out whether an earlier attempt ran"
+        )
+      case .unused(let number):
+        let task = Task {
+          let outcome = await submit(call, isTransaction: isTransaction, for: user)
+          Self.record(outcome, of: number, for: user)
+          return outcome
+        }
+        book.begin(number, for: digest, outcome: task)
+        return task
+      }
+    }
+  }
+
+  private static func record(_ outcome: Outcome, of ticket: UInt64, for user: User) {
+    let size: Int
+    switch outcome {
+    case .success(let json): size = json.memory
+    case .failure(let failure):
+      // These two ask the caller to try again, which must be possible with the same ticket.
+      guard ![DoorError.busy.rawValue, RPCFailure.unavailable("").code].contains(failure.code) else {
+        return user.tickets.withLock { $0.release(ticket) }
+      }
+      size = failure.detail.utf8.count + (failure.data?.memory ?? 0)
+    }
+    user.tickets.withLock { $0.end(ticket, bytes: size) }
+  }
+
+  /// The replies or the answer of a call; at least one. Throws if the call was refused or aborted.
+  private static func values(in outcome: CallOutcome, of type: any Codable.Type) throws -> [JSON] {
+    var values: [JSON] = []
+    for (index, result) in outcome.results.enumerated() {
+      switch result {
+      case .success(let bytes): values.append(JSON(cbor: bytes, of: type))
+      case .rolledBack: continue
+      case .aborted(let error): throw error
+      case .failure(let bytes):
+        let refusal = JSON(cbor: bytes, of: App.Failure.self)
+        var failure = DoorError.refused.failure(refusal.text)
+        failure.data = [
+          "refused": refusal, "index": .count(index), "block": .count(outcome.block.rawValue),
+          "receipt": .optional(outcome.receipt) { .string(Hex.encode($0.encoded)) },
+        ]
+        throw failure
+      }
+    }
+    guard !values.isEmpty else { throw ClientFailure.unknown }
+    return values
+  }
+
+  // MARK: Reads
+
+  private func read(
+    for user: User, _ body: (ApplicationClient<App>) async throws -> JSON
+  ) async throws(RPCFailure) -> JSON {
+    try await withClient(of: user, isRead: true, body).get()
+  }
+
+  private func ask(_ call: ClientCall, with client: ApplicationClient<App>) async throws -> JSON {
+    let outcome = try await client.perform(call)
+    let answers = try Self.values(in: outcome, of: App.Answer.self)
+    return ["answer": answers[0], "block": .count(outcome.block.rawValue)]
+  }
+
+  private func list(
+    _ range: RowRange, of table: TableLayout, count: Int, with client: ApplicationClient<App>
+  ) async throws -> JSON {
+    let outcome = try await client.perform(.read(range, limit: count))
+    let list: RowList = try outcome.value(or: Never.self)
+    return [
+      "rows": .array(table.rows(in: list).map { ["key": $0.key, "value": $0.value] }),
+      "cursor": .optional(list.cursor(in: range)) { "\($0)" },
+      "block": .count(outcome.block.rawValue),
+    ]
+  }
+
+  private func events(
+    after cursor: EventCursor?, wait: Duration, with client: ApplicationClient<App>
+  ) async throws -> JSON {
+    var batch = try await client.eventBatch(after: cursor)
+    if batch.events.isEmpty, batch.cursor >= batch.latest, wait > .zero {
+      batch = try await nextEvents(after: batch.cursor, wait: wait, with: client) ?? batch
+    }
+    let events = try batch.events.map { emitted -> JSON in
+      [
+        "cursor": "\(emitted.cursor)", "time": .unsigned(emitted.time.rawValue),
+        "event": try JSON(encoding: emitted.event),
+      ]
+    }
+    return ["events": .array(events), "cursor": "\(batch.cursor)"]
+  }
+
+  /// Returns nil if there are no events within the time.
+  private func nextEvents(
+    after cursor: EventCursor, wait: Duration, with client: ApplicationClient<App>
+  ) async throws -> EventBatch<App.Event>? {
+    try await withThrowingTaskGroup(of: EventBatch<App.Event>?.self) { group in
+      group.addTask {
+        try await client.perform(.events(after: cursor)).value(or: Never.self) as EventBatch
+      }
+      group.addTask {
+        try await Task.sleep(for: wait)
+        return nil
+      }
+      defer { group.cancelAll() }
+      return try await group.next() ?? nil
+    }
+  }
+}
+
+extension JSON {
+  /// An estimate of the bytes that the value takes in memory.
+  fileprivate var memory: Int {
+    switch self {
+    case .string(let text): 64 + text.utf8.count
+    case .array(let values): values.reduce(64) { $0 + $1.memory }
+    case .object(let members): members.reduce(64) { $0 + 32 + $1.key.utf8.count + $1.value.memory }
+    default: 32
+    }
+  }
+}
