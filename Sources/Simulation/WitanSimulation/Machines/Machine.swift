@@ -247,7 +247,17 @@ package struct Machine: HostHarness, Sendable {
     }
     configureHost(environment.configuration)
     perform(in: &environment)
+    renewAcceptedCopies()
     return nil
+  }
+
+  /// Takes the copies of the disk again that a restart would still accept. They contain the write
+  /// that the crash has interrupted, and the checker has just learned how much of it survived. An
+  /// old copy would decide that a second time, and show the checker the same steps again.
+  private mutating func renewAcceptedCopies() {
+    copies = copies.mapValues { copy in
+      copy.number == disk.number && ends.admits { $0 == copy.end } ? disk : copy
+    }
   }
 
   /// Creates a new host from the disk. If the journal is missing, damaged or an outdated copy, the
