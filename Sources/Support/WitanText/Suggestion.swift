@@ -2,7 +2,8 @@
 package enum Suggestion {
   /// The nearest candidate within a third of the word's length. The first one wins a tie.
   package static func nearest(to word: String, among candidates: [String]) -> String? {
-    guard !word.isEmpty else { return nil }
+    // The word may come from a stranger, and each comparison takes time in its length.
+    guard (1...256).contains(word.utf8.count) else { return nil }
     let allowance = max(1, (word.count + 1) / 3)
     var best: (candidate: String, distance: Int)?
     for candidate in candidates {
