@@ -60,8 +60,11 @@ package final class Service: Sendable {
   private let methods: [String: RPCMethod]
   private let doorDocument: JSON
   private let threads = Atomic(0)
-  /// The size of the door's bodies that are being read or answered.
-  private let doorBytes = Atomic(0)
+  /// For each key of the door, the size of its bodies that are being read or answered.
+  private let doorBytes = Mutex<[Int: Int]>([:])
+  /// The few threads that serve callers without a token beside a door, so that they can't take its
+  /// processors. Nil without a door, and until the service starts.
+  private let strangers = Mutex<WorkerPool?>(nil)
   private let allowances = Mutex<[UInt64: Allowance]>([:])
 
   /// Large requests and answers, and slow calls, use the rate, too.
@@ -90,8 +93,17 @@ package final class Service: Sendable {
 
   /// Serves until the server is released.
   package func start() throws(Diagnostic) -> HTTPServer {
-    try HTTPServer(at: configuration.address, connections: connections, self)
+    if offer.door != nil {
+      let pool = try WorkerPool(named: "witan-http", threads: 2)
+      strangers.withLock { $0 = pool }
+    }
+    return try HTTPServer(at: configuration.address, connections: connections, self)
   }
+
+  deinit { strangers.withLock { $0?.finish() } }
+
+  /// The part of one of `DoorLimits` that each key of the door gets.
+  func share(of limit: Int) -> Int { limit / (offer.door?.userCount ?? 1) }
 
   var connections: Int {
     configuration.connections + (offer.door == nil ? 0 : DoorLimits.connections)
@@ -103,17 +115,17 @@ package final class Service: Sendable {
     request.authorization.flatMap { offer.door?.user(with: $0) }
   }
 
-  /// Takes room for a part of a body, which must be given back with `release(bytes:)`. Only the
+  /// Takes room for a part of a body, which must be given back with `release(bytes:of:)`. Only the
   /// door's bodies count, because those of strangers are small.
-  func reserve(bytes: Int) -> Bool {
-    guard doorBytes.add(bytes, ordering: .relaxed).newValue > DoorLimits.bodyBytes else {
+  func reserve(bytes: Int, for user: Int) -> Bool {
+    doorBytes.withLock { used in
+      guard used[user, default: 0] + bytes <= share(of: DoorLimits.bodyBytes) else { return false }
+      used[user, default: 0] += bytes
       return true
     }
-    release(bytes: bytes)
-    return false
   }
 
-  func release(bytes: Int) { doorBytes.subtract(bytes, ordering: .relaxed) }
+  func release(bytes: Int, of user: Int) { doorBytes.withLock { $0[user]? -= bytes } }
 
   func refuseAsBusy(_ request: HTTPRequest) -> HTTPResponse {
     let failure = DoorError.busy.failure("the bodies of the waiting calls are too large; try again")
@@ -142,6 +154,13 @@ package final class Service: Sendable {
     if let route, route.needsToken, let objection = objection(to: request) {
       throw shared(.text(objection, status: 401).with("WWW-Authenticate", "Bearer"), request)
     }
+    // A wrong token must not look like a body that is too large, or like a node without a door.
+    if offer.door != nil, request.authorization != nil, isStranger(request),
+      request.length > limit || request.path == "/openrpc.json"
+    {
+      throw shared(
+        .text("the token is wrong", status: 401).with("WWW-Authenticate", "Bearer"), request)
+    }
     guard request.length <= limit else {
       throw shared(.text("the body may have \(Human.bytes(limit)) at most", status: 413), request)
     }
@@ -151,11 +170,18 @@ package final class Service: Sendable {
   /// Parsed JSON takes twenty times the memory of its text, so only the operator may send much.
   private func rpc(for request: HTTPRequest) -> JSONRPC {
     var rpc = JSONRPC()
-    if request.doorUser != nil { rpc.answerLimit = DoorLimits.answerBytes }
-    guard request.doorUser == nil, objection(to: request) != nil else { return rpc }
+    if request.doorUser != nil {
+      rpc.bodyLimit = min(rpc.bodyLimit, share(of: DoorLimits.bodyBytes))
+      rpc.answerLimit = DoorLimits.answerBytes
+    }
+    guard isStranger(request) else { return rpc }
     rpc.bodyLimit = 4 << 10
     rpc.answerLimit = 64 << 10
     return rpc
+  }
+
+  private func isStranger(_ request: HTTPRequest) -> Bool {
+    request.doorUser == nil && objection(to: request) != nil
   }
 
   /// Whether a page of another site sent the request. Browsers name no origin for images and links.
@@ -222,6 +248,14 @@ package final class Service: Sendable {
     guard let door = offer.door, let user = request.doorUser, request.method == "POST",
       request.path == "/"
     else {
+      // Health checks don't wait behind other strangers.
+      if isStranger(request), route(of: request)?.cost != .low,
+        let pool = strangers.withLock({ $0 })
+      {
+        return await withCheckedContinuation { continuation in
+          pool.submit { continuation.resume(returning: self.respond(to: request)) }
+        }
+      }
       return await onThread { self.respond(to: request) }
         ?? shared(.text("too many requests are in progress", status: 503), request)
     }

@@ -20,7 +20,7 @@ public struct ServiceConfiguration: Sendable {
   /// The cost that one address may cause per second. A call costs 1, 50 or 500.
   public var rate = 100_000
   /// The maximum number of connections. Beyond it, the address with most loses its oldest.
-  /// A door adds 1,024, and connections that have shown one of its tokens are kept.
+  /// A door adds 1,024, which are divided among its keys, and are kept once they have shown a token.
   public var connections = 256
 
   public init(address: Address = Address(host: "127.0.0.1", port: 8600)) { self.address = address }

@@ -10,12 +10,17 @@ protocol AnyDoor: Sendable {
   /// The application's JSON Schema.
   var schema: JSON { get }
 
+  /// The number of distinct keys.
+  var userCount: Int { get }
+
   /// The number of the key that belongs to the token in a header `Authorization`.
   func user(with authorization: String) -> Int?
   /// Returns nil if the door has no such method.
   func answer(_ call: JSONRPC.Call, of user: Int) async throws(RPCFailure) -> JSON?
 }
 
+/// Each key gets an equal part of these limits, except for `answerBytes`. A flood with one token
+/// thus leaves room for the others.
 enum DoorLimits {
   /// The further connections that a service with a door accepts.
   static let connections = 1_024
@@ -23,11 +28,9 @@ enum DoorLimits {
   static let bodyBytes = 8 << 20
   /// The size of responses after which the rest of a batch is refused.
   static let answerBytes = 128 << 10
-  /// The commands and the reads that may wait at a time. Each key gets an equal part of both, so
-  /// that a flood with one token leaves room for the others.
-  static let commands = 2_048
-  static let reads = 1_024
-  /// The memory for the outcomes of tickets, of which each key gets an equal part too.
+  /// The calls of each kind that may wait at a time.
+  static let calls = 2_048
+  /// The memory for the outcomes of tickets.
   static let ticketBytes = 64 << 20
 }
 
@@ -36,11 +39,17 @@ enum DoorLimits {
 final class Door<App: ReplicatedApplication>: AnyDoor {
   private typealias Outcome = Result<JSON, RPCFailure>
 
+  /// Each kind has its own limit. A poll waits for events, and the service doesn't notice if its
+  /// caller leaves, so abandoned polls must not keep reads out.
+  private enum CallKind { case command, read, poll }
+
   /// A key, and the calls of its tokens.
   private final class User: Sendable {
     let key: Ed25519.SecretKey
     let tickets: Mutex<TicketBook<Task<Outcome, Never>>>
-    let waiting = Mutex((commands: 0, reads: 0))
+    let waiting = Mutex<[CallKind: Int]>([:])
+    /// A block that the network is known to have reached.
+    let knownBlock = Mutex<SequenceNumber>(0)
     let client = Mutex<(client: ApplicationClient<App>, since: Micros)?>(nil)
 
     init(_ key: Ed25519.SecretKey, ticketBytes: Int) {
@@ -89,6 +98,7 @@ final class Door<App: ReplicatedApplication>: AnyDoor {
 
   var signatures: [RPCSignature] { methods.signatures }
   var schema: JSON { JSON(schemaOf: App.self) }
+  var userCount: Int { users.count }
 
   func user(with authorization: String) -> Int? { tokens[Self.digest(of: authorization)] }
 
@@ -123,7 +133,10 @@ final class Door<App: ReplicatedApplication>: AnyDoor {
         ["proof": .string(Hex.encode(try await client.prove(range, limit: count).encoded))]
       }
     case .getEvents(let cursor, let wait):
-      return try await read(for: user) { try await events(after: cursor, wait: wait, with: $0) }
+      return try await withClient(of: user, for: wait > .zero ? .poll : .read) { client in
+        if let cursor { try await requireReached(cursor.block, for: user, with: client) }
+        return try await events(after: cursor, wait: wait, for: user, with: client)
+      }.get()
     }
   }
 
@@ -143,28 +156,28 @@ final class Door<App: ReplicatedApplication>: AnyDoor {
 
   /// Runs `body` with the user's client, unless too many of its calls wait.
   private func withClient(
-    of user: User, isRead: Bool, _ body: (ApplicationClient<App>) async throws -> JSON
+    of user: User, for kind: CallKind, _ body: (ApplicationClient<App>) async throws -> JSON
   ) async -> Outcome {
     func count(_ change: Int) -> Int {
       user.waiting.withLock { waiting in
-        if isRead { waiting.reads += change } else { waiting.commands += change }
-        return isRead ? waiting.reads : waiting.commands
+        waiting[kind, default: 0] += change
+        return waiting[kind, default: 0]
       }
     }
-    let limit = (isRead ? DoorLimits.reads : DoorLimits.commands) / users.count
+    let limit = DoorLimits.calls / users.count
     defer { _ = count(-1) }
     guard count(1) <= limit else {
       return .failure(DoorError.busy.failure("\(limit) calls of this key wait already; try again"))
     }
     do { return .success(try await body(client(of: user))) } catch {
-      return .failure(DoorError.failure(for: error, isRead: isRead))
+      return .failure(DoorError.failure(for: error, isRead: kind != .command))
     }
   }
 
   // MARK: Commands
 
   private func submit(_ call: ClientCall, isTransaction: Bool, for user: User) async -> Outcome {
-    await withClient(of: user, isRead: false) { client in
+    await withClient(of: user, for: .command) { client in
       let outcome = try await client.perform(call)
       let replies = try Self.values(in: outcome, of: App.Reply.self)
       let block = JSON.count(outcome.block.rawValue)
@@ -209,7 +222,8 @@ final class Door<App: ReplicatedApplication>: AnyDoor {
     case .success(let json): size = json.memory
     case .failure(let failure):
       // These two ask the caller to try again, which must be possible with the same ticket.
-      guard ![DoorError.busy.rawValue, RPCFailure.unavailable("").code].contains(failure.code) else {
+      guard ![DoorError.busy.rawValue, RPCFailure.unavailable("").code].contains(failure.code)
+      else {
         return user.tickets.withLock { $0.release(ticket) }
       }
       size = failure.detail.utf8.count + (failure.data?.memory ?? 0)
@@ -244,7 +258,7 @@ final class Door<App: ReplicatedApplication>: AnyDoor {
   private func read(
     for user: User, _ body: (ApplicationClient<App>) async throws -> JSON
   ) async throws(RPCFailure) -> JSON {
-    try await withClient(of: user, isRead: true, body).get()
+    try await withClient(of: user, for: .read, body).get()
   }
 
   private func ask(_ call: ClientCall, with client: ApplicationClient<App>) async throws -> JSON {
@@ -265,13 +279,25 @@ final class Door<App: ReplicatedApplication>: AnyDoor {
     ]
   }
 
+  /// A read after a cursor waits until the cursor's block is certified. With a cursor of another
+  /// network, that would take the client's whole time-out, and look like an outage.
+  private func requireReached(
+    _ block: SequenceNumber, for user: User, with client: ApplicationClient<App>
+  ) async throws {
+    guard block > user.knownBlock.withLock({ $0 }) else { return }
+    let latest = try await client.perform(.barrier).block
+    user.knownBlock.withLock { $0 = max($0, latest) }
+    if block > latest { throw Aborted.unknownCursor }
+  }
+
   private func events(
-    after cursor: EventCursor?, wait: Duration, with client: ApplicationClient<App>
+    after cursor: EventCursor?, wait: Duration, for user: User, with client: ApplicationClient<App>
   ) async throws -> JSON {
     var batch = try await client.eventBatch(after: cursor)
     if batch.events.isEmpty, batch.cursor >= batch.latest, wait > .zero {
       batch = try await nextEvents(after: batch.cursor, wait: wait, with: client) ?? batch
     }
+    user.knownBlock.withLock { [batch] in $0 = max($0, batch.cursor.block) }
     let events = try batch.events.map { emitted -> JSON in
       [
         "cursor": "\(emitted.cursor)", "time": .unsigned(emitted.time.rawValue),

@@ -1,6 +1,10 @@
 import Witan
 import WitanText
 
+extension RPCFailure {
+  var declaration: JSON { ["code": .count(code), "message": .string(message)] }
+}
+
 /// The codes of the door's own errors. Only after `unknown` and `replyLost` may a command have had
 /// an effect. The codes of the JSON-RPC specification all mean that nothing was executed.
 enum DoorError: Int {
@@ -23,7 +27,15 @@ enum DoorError: Int {
   }
 
   /// The error in an OpenRPC document.
-  var declaration: JSON { ["code": .count(rawValue), "message": .string(message)] }
+  func declaration(hasFailure: Bool) -> JSON {
+    let declaration = failure("").declaration
+    guard self == .refused, hasFailure else { return declaration }
+    let data: Schema = [
+      "refused": .reference("failure"), "index": .count, "block": .count,
+      "receipt": .optional(.encoded),
+    ]
+    return .object(declaration.members + [JSON.Member(key: "x-data-schema", value: data.json)])
+  }
 
   func failure(_ detail: String) -> RPCFailure {
     RPCFailure(code: rawValue, message: message, detail: detail)

@@ -46,14 +46,21 @@ package struct DoorMethods<App: ReplicatedApplication>: Sendable {
       return nil
     }
     let arguments = try signature.arguments(call.parameters)
-    do { return try parse(arguments) } catch { throw .parameters("\(error)") }
+    do { return try parse(arguments) } catch {
+      // The error may repeat a name of any length.
+      throw .parameters(String("\(error)".unicodeScalars.prefix(1_000)))
+    }
   }
 
   private mutating func add(
     _ name: String, _ summary: String, _ parameters: [RPCMethod.Parameter], returns result: Schema,
     errors: [DoorError] = [], _ parse: @escaping Parse
   ) {
-    let remarks: JSON = ["errors": .array((errors + [.notExecuted, .busy]).map(\.declaration))]
+    let common = [RPCFailure.tooLarge, .unavailable("")].map(\.declaration)
+    let declared = (errors + [.notExecuted, .busy]).map {
+      $0.declaration(hasFailure: App.Failure.self != Never.self)
+    }
+    let remarks: JSON = ["errors": .array(declared + common)]
     methods.append(
       (RPCSignature(name, summary, parameters, result: result, remarks: remarks), parse))
   }

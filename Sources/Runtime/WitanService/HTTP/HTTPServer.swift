@@ -38,8 +38,8 @@ package final class HTTPServer {
     private let limit: Int
     /// The open connections, oldest first.
     private let open = Mutex<[(socket: Int32, origin: UInt64)]>([])
-    /// The sockets that have shown a token of the door.
-    private let trusted = Mutex<Set<Int32>>([])
+    /// The sockets that have shown a token of the door, by its key. They aren't evicted.
+    private let trusted = Mutex<[Int: Set<Int32>]>([:])
     /// The requests that wait for their responses. Nil once the server stops.
     private let suspended = Mutex<[ObjectIdentifier: Upload]?>([:])
 
@@ -53,7 +53,7 @@ package final class HTTPServer {
       open.withLock { open in
         open.append((socket, origin))
         guard open.count > limit else { return }
-        let trusted = trusted.withLock { $0 }
+        let trusted = trusted.withLock { Set($0.values.joined()) }
         let others = open.filter { !trusted.contains($0.socket) }
         let counts = Dictionary(others.map { ($0.origin, 1) }, uniquingKeysWith: +)
         let most = counts.values.max()
@@ -63,12 +63,26 @@ package final class HTTPServer {
       }
     }
 
-    func trust(_ socket: Int32) { trusted.withLock { _ = $0.insert(socket) } }
+    /// Does nothing beyond the key's share, so that some connections can always be evicted.
+    func trust(_ socket: Int32, of user: Int) {
+      trusted.withLock { trusted in
+        guard trusted[user]?.count ?? 0 < handler.share(of: DoorLimits.connections) else { return }
+        trusted[user, default: []].insert(socket)
+      }
+    }
+
+    func releaseBody(of upload: Upload) {
+      guard let user = upload.request.doorUser else { return }
+      handler.release(bytes: exchange(&upload.reserved, with: 0), of: user)
+      upload.request.body = []
+    }
 
     /// The library closes the socket only afterwards.
     func remove(_ socket: Int32) {
       open.withLock { $0.removeAll { $0.socket == socket } }
-      trusted.withLock { _ = $0.remove(socket) }
+      trusted.withLock { trusted in
+        for user in Array(trusted.keys) { trusted[user]?.remove(socket) }
+      }
     }
 
     /// Suspends a connection until the service has its response. Returns false if the server stops.
@@ -130,8 +144,7 @@ package final class HTTPServer {
     let ended: MHD_RequestCompletedCallback = { context, _, state, _ in
       guard let context, let upload = state?.pointee else { return }
       let server = Unmanaged<Context>.fromOpaque(context).takeUnretainedValue()
-      server.handler.release(
-        bytes: Unmanaged<Upload>.fromOpaque(upload).takeRetainedValue().reserved)
+      server.releaseBody(of: Unmanaged<Upload>.fromOpaque(upload).takeRetainedValue())
       state?.pointee = nil
     }
     let options: [any CVarArg] = [
@@ -184,7 +197,7 @@ package final class HTTPServer {
     _ state: UnsafeMutablePointer<UnsafeMutableRawPointer?>
   ) -> MHD_Result {
     request.doorUser = server.handler.doorUser(of: request)
-    if request.doorUser != nil { server.trust(witan_socket(connection)) }
+    if let user = request.doorUser { server.trust(witan_socket(connection), of: user) }
     do {
       let limit = try server.handler.admit(request)
       state.pointee = Unmanaged.passRetained(Upload(request, limit: limit, on: connection))
@@ -205,11 +218,10 @@ package final class HTTPServer {
     upload.received += part.count
     guard upload.received <= upload.limit else { return .NO }
     guard upload.response == nil else { return .YES }
-    if upload.request.doorUser != nil {
-      guard server.handler.reserve(bytes: part.count) else {
+    if let user = upload.request.doorUser {
+      guard server.handler.reserve(bytes: part.count, for: user) else {
         // Give the room back at once, or large bodies that arrive together would all be refused.
-        server.handler.release(bytes: exchange(&upload.reserved, with: 0))
-        upload.request.body = []
+        server.releaseBody(of: upload)
         upload.response = server.handler.refuseAsBusy(upload.request)
         return .YES
       }
@@ -244,7 +256,10 @@ extension HTTPRequest {
     self.init(method: method, path: path)
     host = header("Host")
     origin = header("Origin")
-    authorization = header("Authorization")
+    // The name of the scheme may have any case.
+    authorization = header("Authorization").map { text in
+      text.prefix(7).lowercased() == "bearer " ? "Bearer \(text.dropFirst(7))" : text
+    }
     site = header("Sec-Fetch-Site")
     length = header("Content-Length").map { Int($0) ?? .max } ?? 0
     sender = HTTPServer.origin(of: connection)

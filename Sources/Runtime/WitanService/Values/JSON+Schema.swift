@@ -28,6 +28,7 @@ extension JSON {
       }
       let row: JSON = [
         "type": "object", "x-access": "\(table.access)", "x-indexes": .object(indexes),
+        "required": ["key", "value"],
         "properties": [
           "key": builder.schema(of: table.keyType), "value": builder.schema(of: table.valueType),
         ],

@@ -23,6 +23,9 @@ extension JSONScalar where Self: FixedWidthInteger {
     switch json {
     case .integer(let number): self.init(exactly: number)
     case .unsigned(let number): self.init(exactly: number)
+    // JSON has one type of number, so 2.0 and 1e1 are whole numbers too.
+    case .number(let number) where number.magnitude <= Double(largestExactNumber):
+      self.init(exactly: number)
     case .string(let digits) where Self.bitWidth >= 64: self.init(digits)
     default: return nil
     }

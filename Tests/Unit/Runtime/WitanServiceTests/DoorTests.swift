@@ -1,3 +1,4 @@
+import CWitanSystem
 import Foundation
 import Testing
 import Witan
@@ -120,6 +121,8 @@ private struct Visitor {
       #expect(try await door.add(0).text == "-32010")
       #expect(try await door.add(1, to: "endless").text == "-32011")
       #expect(try await door.add(-1).text == "-32602")
+      let name = String(repeating: "x", count: 900_000)
+      #expect(try await door("app_call", [.object([.init(key: name, value: 1)])]).text == "-32602")
       let (one, zero): (JSON, JSON) = (["name": "a", "amount": 1], ["name": "a", "amount": 0])
       #expect(try await door("app_callAtomically", [[one, zero]]).text == "-32010")
       #expect(try await door("app_callAtomically", [[]]).text == "-32602")
@@ -200,6 +203,7 @@ private struct Visitor {
         batch = try await door("app_getEvents", [#require(batch["cursor"]), 60])
       }
       #expect(events == ["open"])
+      #expect(try await door("app_getEvents", ["1@999999"]).text == "-32011")
       for _ in 0..<8 { _ = try await door.add(1) }
       while try await door("app_getEvents", ["0@0"]).text != "-32014" {}
     }
@@ -260,6 +264,27 @@ private struct Visitor {
         #expect(try await door("app_getKey", as: others[0].token).string != nil)
       }
       for try await outcome in group { #expect(outcome == "no response") }
+    }
+  }
+
+  @Test func `one key's connections and bodies leave room for another's`() async throws {
+    try await Office().run { door in
+      let address = try Address(String(door.url.trimmingPrefix("http://"))).resolved()
+      var sockets: [Int32] = []
+      defer { for socket in sockets { close(socket) } }
+      let head =
+        "POST / HTTP/1.1\r\nHost: localhost\r\nAuthorization: bearer \(Office.bob)\r\nContent-Length: 20000\r\n\r\n"
+      let incomplete = Array(head.utf8) + [UInt8](repeating: 32, count: 8_000)
+      _ = try await door.add(1)
+      for _ in 0..<1_400 {
+        let socket = witan_connect(address.raw, 10)
+        _ = witan_send(socket, incomplete, incomplete.count)
+        sockets.append(socket)
+        await Task.yield()
+      }
+      #expect(
+        try await door("app_ask", [.string(String(repeating: "x", count: 100))])["answer"]?.text
+          == "0")
     }
   }
 
