@@ -92,7 +92,7 @@ package struct ClusterFolder: Sendable {
 
   /// The options that open a node's door with the cluster's token. Its key is created if it is
   /// missing.
-  func doorArguments(of node: Program) throws -> [String] {
+  package func doorArguments(of node: Program) throws -> [String] {
     let folder = "\(path)/\(node.name)/door"
     if !witan_exists("\(folder)/app.key") {
       if !witan_exists(folder) { try TextFile.makeFolder(folder) }

@@ -1,5 +1,8 @@
 import Foundation
 import Harness
+import WitanProgram
+import WitanService
+import WitanText
 
 /// Witan and etcd under the same loads, in turns. The idle side is suspended.
 struct Comparison {
@@ -46,7 +49,8 @@ struct Comparison {
     let rows = try Self.loads.map { title, load, ratio in
       let isLatency = load.callers == 1
       let figures = try [
-        measurementOfEtcd(load), measurementOfWitan(load), measurementOfEtcd(load),
+        measuringEtcd { try etcd.run(load) }, measuringWitan { try witan.run(load) },
+        measuringEtcd { try etcd.run(load) },
       ].map {
         isLatency ? $0.latency(0.5) : $0.perSecond
       }
@@ -59,18 +63,47 @@ struct Comparison {
       return row
     }
     section.add(table: rows, "load", "Witan", "etcd", "Witan ÷ etcd")
+    section.add(
+      """
+      Programs in other languages write JSON over HTTP, through [the door](../Build/Door.md) of one node or the gateway of etcd's leader.
+      Each connection has one write at a time.
+      """)
+    let overHTTP = try rowsOverHTTP(checkedIn: &section)
+    section.add(table: overHTTP, "load", "Witan", "etcd", "Witan ÷ etcd")
     return section
   }
 
-  private func measurementOfWitan(_ load: StoreLoad) throws -> StoreLoad.Tally {
+  private func rowsOverHTTP(checkedIn section: inout Section) throws -> [[String]] {
+    let node = try witan.folder.nodes()[0]
+    let token = try ServiceOptions.token(in: "\(witan.folder.path)/token")
     witan.signalAll(SIGCONT)
-    defer { witan.signalAll(SIGSTOP) }
-    return try witan.run(load)
+    witan.stop(0)
+    try witan.start(
+      0,
+      ["--http", String(node.http.trimmingPrefix("http://"))] + witan.folder.doorArguments(of: node)
+    )
+    while (try? RPCClient(url: node.http).call("node_getStatus"))?["votes"] != true { sleep(1) }
+    witan.signalAll(SIGSTOP)
+    return try [256, 1_024].map { connections in
+      let load = HTTPLoad(connections: connections)
+      let before = try measuringEtcd { try etcd.run(load) }
+      let own = try measuringWitan { try load.run(throughDoorAt: node.http, token: token) }
+      let other = try (before + measuringEtcd { try etcd.run(load) }) / 2
+      let title = "writes a second, \(Double(connections).asCount) connections"
+      section.check(title, own / other, isIn: 1 ... .infinity)
+      return [title, own.asCount, other.asCount, (own / other).asRatio]
+    }
   }
 
-  private func measurementOfEtcd(_ load: StoreLoad) throws -> StoreLoad.Tally {
+  private func measuringWitan<Figure>(_ measure: () throws -> Figure) throws -> Figure {
+    witan.signalAll(SIGCONT)
+    defer { witan.signalAll(SIGSTOP) }
+    return try measure()
+  }
+
+  private func measuringEtcd<Figure>(_ measure: () throws -> Figure) throws -> Figure {
     etcd.signal(SIGCONT)
     defer { etcd.signal(SIGSTOP) }
-    return try etcd.run(load)
+    return try measure()
   }
 }

@@ -101,6 +101,10 @@ final class Etcd {
     try run(load, calls: .max, key: load.key)
   }
 
+  func run(_ load: HTTPLoad) throws -> Double {
+    try load.run(throughGatewayAt: "http://127.0.0.1:\(leaderPort())")
+  }
+
   private func run(_ load: StoreLoad, calls limit: Int, key: (inout Draw) -> [UInt8]) throws
     -> StoreLoad.Tally
   {
@@ -136,7 +140,9 @@ final class Etcd {
 
 /// Runs a program from the PATH, and returns what it prints.
 @discardableResult
-func output(of words: String...) throws -> String {
+func output(of words: String...) throws -> String { try output(of: words) }
+
+func output(of words: [String]) throws -> String {
   let (process, pipe) = (Process(), Pipe())
   (process.executableURL, process.arguments) = (URL(filePath: "/usr/bin/env"), words)
   (process.standardOutput, process.standardError) = (pipe, FileHandle.nullDevice)
