@@ -29,7 +29,7 @@ STATUS = "witan client $net status"
 SHOW = "witan network $net show"
 METRICS = "curl --silent http://127.0.0.1:8600/metrics | grep '^witan_alert'"
 
-internet = Internet(Path(tempfile.mkdtemp(prefix="witan-")), program, re.search("ExecStart=/usr/local/bin/(.*)", PAGE)[1], round_trip=0.25)
+internet = Internet(Path(tempfile.mkdtemp(prefix="witan-")), program, re.search("ExecStart=/usr/local/bin/(.*)", (TOP / ".ci/deploy/witan.service").read_text())[1], round_trip=0.25)
 r0, r1, r2, hostile, r4, r5, absent, newcomer = (Organisation(internet) for _ in range(8))
 honest = [r0, r1, r2, r4, r5]
 members = [*honest, hostile]

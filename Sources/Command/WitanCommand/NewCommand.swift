@@ -34,8 +34,9 @@ struct NewCommand: Sendable {
     guard !witan_exists(path) else {
       throw Diagnostic("\(path.quotedPath) exists already", remedy: "give a new folder")
     }
+    let files = try template.files()
     try TextFile.makeFolder(path)
-    for (file, text) in template.files {
+    for (file, text) in files {
       for slash in file.indices where file[slash] == "/" {
         try TextFile.makeFolder("\(path)/\(file[..<slash])")
       }
@@ -44,7 +45,7 @@ struct NewCommand: Sendable {
     }
     output.line()
     output.line("Try: cd \(path.quotedPath) && \(template.testCommand)")
-    output.record(["folder": .string(path), "files": .strings(template.files.map(\.key))])
+    output.record(["folder": .string(path), "files": .strings(files.map(\.path))])
     return .success
   }
 

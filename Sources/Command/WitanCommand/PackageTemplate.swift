@@ -1,3 +1,4 @@
+import WitanSystem
 import WitanText
 
 /// The files that `witan new` writes. `.ci/checks/external` builds them, and follows their README.
@@ -45,11 +46,21 @@ struct PackageTemplate {
 
   var testCommand: String { "swift test --scratch-path \(buildFolder)" }
 
-  var files: KeyValuePairs<String, String> {
-    [
+  /// The paths of the files, and their texts without the last line break.
+  func files() throws -> [(path: String, text: String)] {
+    let own: KeyValuePairs = [
       "README.md": readme, "Package.swift": manifest, "Sources/\(type)/\(type).swift": application,
-      "Tests/\(type)Tests/\(type)Tests.swift": tests, ".gitignore": ".build\n/net\n*.key",
+      "Tests/\(type)Tests/\(type)Tests.swift": tests,
+      ".gitignore": ".build\n/net\n/deploy/\(program)\n*.key",
     ]
+    return try own.map { ($0.key, $0.value) }
+      + ["witan.service", "Containerfile", "compose.yaml"].map { name in
+        let text = try TextFile.read("\(clone)/.ci/deploy/\(name)", limit: 1 << 20).dropLast()
+        return (
+          "deploy/\(name.replacing("witan", with: program))",
+          String(text.replacing("witan", with: program))
+        )
+      }
   }
 
   private var manifest: String {
@@ -247,6 +258,9 @@ struct PackageTemplate {
     ```sh
     swift build --configuration release --static-swift-stdlib
     ```
+
+    The folder `deploy` has a systemd unit, a container file, and a Compose file for four nodes. Copy `.build/release/\(program)` there
+    before you build an image.
 
     ## Break it
 

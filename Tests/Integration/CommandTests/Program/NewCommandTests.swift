@@ -10,6 +10,9 @@ struct NewCommandTests {
     #expect(Session("new", folder.path("tool-shed"), "--witan", clone).code == .success)
     let file = folder.path("tool-shed/Sources/ToolShed/ToolShed.swift")
     #expect(try String(contentsOfFile: file, encoding: .utf8).contains("@main struct ToolShed"))
+    let unit = try String(
+      contentsOfFile: folder.path("tool-shed/deploy/tool-shed.service"), encoding: .utf8)
+    #expect(unit.contains("ExecStart=/usr/local/bin/tool-shed node run"))
     for (name, problem) in [
       ("tool-shed", "exists already"), ("1st", "can't name"), ("table", "uses the name"),
     ] {
