@@ -55,4 +55,16 @@ struct ClientConnectionsTests {
     clients.add(requests[0], from: 1)
     #expect(served().isEmpty)
   }
+
+  // A request stays unanswered if it has run in a state that the replica has fetched.
+  @Test func `old unanswered requests of many addresses keep no reply from a new one`() {
+    var connections = ClientConnections()
+    connections.places = 4
+    for connection in UInt64(1)...8 {
+      let request = SHA256.hash(connection.encoded)
+      connections.open(connection)
+      connections.add(request, from: connection)
+      #expect(connections.receivers(for: request) == [connection])
+    }
+  }
 }
