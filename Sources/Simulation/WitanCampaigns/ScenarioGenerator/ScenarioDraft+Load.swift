@@ -98,8 +98,10 @@ extension ScenarioDraft {
     if draw.chance(profile.share(of: .digests)) { scenario.digestThreshold = 0 }
     if draw.chance(profile.share(of: .deltas)) { scenario.deltaThreshold = draw.integer(in: 0...2) }
     if draw.chance(profile.share(of: .smallQueues)) {
-      // For a single call with claims, a statement of each member waits in these queues.
-      let least = scenario.judge == .none ? 0 : scenario.replicas + scenario.reserve
+      // Service is promised to as many addresses as a real node has room for, with one request
+      // each. For a single call with claims, a statement of each member waits in these queues too.
+      let statements = scenario.judge == .none ? 0 : scenario.replicas + scenario.reserve
+      let least = scenario.clients + statements
       scenario.queuePlaces = max(least, draw.integer(in: 4...16))
     }
   }
