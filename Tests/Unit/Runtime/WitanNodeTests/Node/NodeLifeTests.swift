@@ -61,17 +61,20 @@ private struct Visitor: NodeAgent {
 
   @Test func `a leader that is stopped hands over first`() async throws {
     var parameters = Parameters()
-    // Without the hand-over, the test runs into its time limit.
-    (parameters.minimumViewTimeout, parameters.viewTimeout) = (.seconds(600), .seconds(600))
-    parameters.maximumViewTimeout = .seconds(600)
+    // Too long for a slow machine to cause a time-out, and short enough to repeat lost messages.
+    (parameters.minimumViewTimeout, parameters.viewTimeout) = (.seconds(20), .seconds(20))
     let network = try NodeFixture(4, parameters: parameters)
-    try await network.run(besides: [0]) { client, nodes in
+    let suspicions = Mutex(0)
+    let log: LogFunction = { _, text in
+      if text.contains("because of r0") { suspicions.withLock { $0 += 1 } }
+    }
+    try await network.run(besides: [0], adjusting: { $0.log = log }) { client, nodes in
       try await run([nodes[0]]) {
-        try await client.submit([1])
         try await until { nodes.allSatisfy { $0.status.connected.count == 3 } }
+        try await client.submit([1])
       }
       try await client.submit([2])
-      #expect(nodes[1].status.view == 1)
+      #expect(nodes[1].status.view == 1 && suspicions.withLock { $0 } == 0)
     }
   }
 
