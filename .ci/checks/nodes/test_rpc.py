@@ -84,8 +84,8 @@ class Ledger(unittest.TestCase):
         panels, rules = (self.node.request("GET", path).text for path in ["/grafana.json", "/alerts.yml"])
         json.loads(panels)
         self.assertEqual(set(re.findall(r"witan_\w+", panels + rules)) - {sample.name for sample in samples}, set())
-        (critical,) = set(re.findall(r'name[=!]~"(.+?)"', rules))
-        self.assertLess(set(critical.split("|")), {alert["name"] for alert in self.node.call("node_getAlerts")})
+        named = "|".join(re.findall(r'name[=!]~"(.+?)"', rules))
+        self.assertLess(set(named.split("|")), {alert["name"] for alert in self.node.call("node_getAlerts")})
 
     def test_other_sites_and_hosts_are_refused_unless_listed(self):
         body, listing = '{"method": "node_getStatus"}', self.network.nodes[1]
