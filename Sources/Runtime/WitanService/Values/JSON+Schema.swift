@@ -64,7 +64,9 @@ final class SchemaBuilder {
   private var open: Set<ObjectIdentifier> = []
 
   func schema<Value: Decodable>(of type: Value.Type) -> JSON {
-    if let scalar = type as? any JSONScalar.Type { return scalar.schema }
+    if let scalar = type as? any JSONScalar.Type {
+      return isForGateway ? Self.withoutDigitStrings(scalar.schema) : scalar.schema
+    }
     if let collection = type as? any JSONCollection.Type { return collection.schema(with: self) }
     if let values = JSON.allValues(of: type) { return ["enum": .array(values)] }
     let id = ObjectIdentifier(type)
@@ -87,6 +89,13 @@ final class SchemaBuilder {
     }
     schemas[id] = schema
     return schema
+  }
+
+  /// Only in JSON may a 64-bit number be a string. CBOR holds it exactly.
+  private static func withoutDigitStrings(_ schema: JSON) -> JSON {
+    guard schema["type"] == ["integer", "string"] else { return schema }
+    let others = schema.members.filter { !["type", "pattern"].contains($0.key) }
+    return .object([JSON.Member(key: "type", value: "integer")] + others)
   }
 
   /// Call ``schema(of:)`` first. Each `attempt` gives other scalars.
