@@ -59,7 +59,7 @@ package final class Service: Sendable {
   private let offer: Offer
   private let methods: [String: RPCMethod]
   private let doorDocument: JSON
-  private let threads = Atomic(0)
+  private let threads: ThreadCache
   /// For each key of the door, the size of its bodies that are being read or answered.
   private let doorBytes = Mutex<[Int: Int]>([:])
   /// The few threads that serve callers without a token beside a door, so that they can't take its
@@ -88,6 +88,8 @@ package final class Service: Sendable {
     }
     self.offer = offer
     self.configuration = configuration
+    // Evicted connections count until their work has ended.
+    threads = ThreadCache(limit: 2 * configuration.connections + 64)
     methods = Dictionary(offer.methods.map { ($0.name, $0) }) { first, _ in first }
   }
 
@@ -256,7 +258,7 @@ package final class Service: Sendable {
           pool.submit { continuation.resume(returning: self.respond(to: request)) }
         }
       }
-      return await onThread { self.respond(to: request) }
+      return await threads.run { self.respond(to: request) }
         ?? shared(.text("too many requests are in progress", status: 503), request)
     }
     var exchange = rpc(for: request).exchange(for: request.body)
@@ -276,23 +278,10 @@ package final class Service: Sendable {
     guard methods[call.method] != nil else {
       throw .unknown(call.method, among: door.signatures.map(\.name) + offer.methods.map(\.name))
     }
-    let result: Result<JSON, RPCFailure>? = await onThread {
+    let result: Result<JSON, RPCFailure>? = await threads.run {
       Result { () throws(RPCFailure) in try self.answer(call, in: request) }
     }
     return try (result ?? .failure(.overRate)).get()
-  }
-
-  /// Runs work that may block. Returns nil if there is no thread for it.
-  private func onThread<Value: Sendable>(_ work: @escaping @Sendable () -> Value) async -> Value? {
-    // Evicted connections count until their work has ended.
-    let limit = 2 * configuration.connections + 64
-    defer { threads.subtract(1, ordering: .relaxed) }
-    guard threads.add(1, ordering: .relaxed).newValue <= limit else { return nil }
-    return await withCheckedContinuation { continuation in
-      do { try SystemThread { continuation.resume(returning: work()) }.detach() } catch {
-        continuation.resume(returning: nil)
-      }
-    }
   }
 
   /// May block.
