@@ -70,11 +70,15 @@ struct StuckApplicationTests {
   }
 
   @Test func `a long block isn't stuck while its commands end`() {
-    let watch = ExecutionWatch { _, _ in }
+    let lines = ConditionLock<[String]>([])
+    let watch = ExecutionWatch { _, line in lines.enter { $0.append(line) } }
     for _ in 0..<20 {
       watch.observe(Activity(block: 1))
       #expect(watch.look() == nil)
     }
     #expect((0..<4).map { _ in watch.look() } == [nil, nil, nil, 1])
+    watch.observe(nil)
+    #expect(watch.look() == nil)
+    #expect(lines.enter(\.self).last == "the application has continued in block 1")
   }
 }
