@@ -14,7 +14,7 @@ from pathlib import Path
 # The values that samples take for granted. `name@Place` is for the samples of one page or symbol.
 GIVEN = {
     "ada": "PublicKey", "admin": "PublicKey", "bob": "PublicKey", "key": "Ed25519.SecretKey", "genesis": "Genesis",
-    "peers": "[ReplicaID: Address]", "configuration": "NodeConfiguration", "client": "ApplicationClient<Bank>", "command": "Bank.Command",
+    "peers": "[ReplicaID: Address]", "ownNode": "Address", "configuration": "NodeConfiguration", "client": "ApplicationClient<Bank>", "command": "Bank.Command",
     "paid": "Executed<Bank.Reply>", "query": "Bank.Query", "stored": "EventCursor?", "cursor": "EventCursor", "database": "Database",
     "operation": "[UInt8]", "paths": "[String]", "hooks": "ServiceHooks<Shop>", "ledgerGenesis": "LedgerGenesis",
     "request": "Request", "header": "BlockHeader", "headers": "[BlockHeader]", "certificate": "CommitCertificate", "manifest": "Manifest",

@@ -48,7 +48,7 @@ extension ApplicationClient {
 
   /// Asks each node a question that it answers by itself, with one of the handlers in
   /// `NodeConfiguration.questions`. Returns the answers that arrive within this time. They aren't
-  /// verified: any of them may come from a faulty replica.
+  /// verified: any of them may come from a faulty replica, or be forged by a node that forwards it.
   public func askNodes(
     _ method: String, _ argument: [UInt8] = [], within time: Duration = .seconds(2)
   ) async -> [ReplicaID: [UInt8]] {

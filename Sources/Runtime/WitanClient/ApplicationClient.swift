@@ -31,7 +31,22 @@ public final class ApplicationClient<App: ReplicatedApplication>: Sendable {
     settings: ClientSettings = ClientSettings(),
     log: @escaping LogFunction = { _, _ in }
   ) throws {
-    try self.init(genesis, checkpoint, peers, ClientKey(key), timeout, settings, log)
+    try self.init(genesis, checkpoint, .direct(peers), ClientKey(key), timeout, settings, log)
+  }
+
+  /// A client that connects only to these `nodes`, and has one of them forward its calls to the other
+  /// members. It moves to the next one when a call stalls.
+  ///
+  /// Each of them must be a member whose operator has listed this key or this machine's address: see
+  /// `NodeConfiguration.listedClients`. Such a node can delay a call, but can't forge its result.
+  public convenience init(
+    genesis: Genesis, from checkpoint: TrustedCheckpoint? = nil,
+    through nodes: [ReplicaID: Address],
+    key: Ed25519.SecretKey, timeout: Duration = .seconds(120),
+    settings: ClientSettings = ClientSettings(), log: @escaping LogFunction = { _, _ in }
+  ) throws {
+    let key = ClientKey(key)
+    try self.init(genesis, checkpoint, .through(nodes, as: key.signer), key, timeout, settings, log)
   }
 
   /// A client whose secret key is kept elsewhere, for example in a hardware module or a signing
@@ -47,20 +62,40 @@ public final class ApplicationClient<App: ReplicatedApplication>: Sendable {
     signingWith sign: @escaping @Sendable ([UInt8]) throws -> [UInt8]
   ) throws {
     try self.init(
-      genesis, checkpoint, peers, ClientKey(key, signingWith: sign), timeout, settings, log)
+      genesis, checkpoint, .direct(peers), ClientKey(key, signingWith: sign), timeout, settings, log
+    )
+  }
+
+  /// Such a client that calls through one of these `nodes`. `sign` is also called for each new
+  /// connection.
+  public convenience init(
+    genesis: Genesis, from checkpoint: TrustedCheckpoint? = nil,
+    through nodes: [ReplicaID: Address],
+    key: PublicKey, timeout: Duration = .seconds(120), settings: ClientSettings = ClientSettings(),
+    log: @escaping LogFunction = { _, _ in },
+    signingWith sign: @escaping @Sendable ([UInt8]) throws -> [UInt8]
+  ) throws {
+    let key = ClientKey(key, signingWith: sign)
+    try self.init(genesis, checkpoint, .through(nodes, as: key.signer), key, timeout, settings, log)
   }
 
   private convenience init(
-    _ genesis: Genesis, _ checkpoint: TrustedCheckpoint?, _ peers: [ReplicaID: Address],
-    _ key: ClientKey,
+    _ genesis: Genesis, _ checkpoint: TrustedCheckpoint?, _ route: ClientRoute, _ key: ClientKey,
     _ timeout: Duration, _ settings: ClientSettings, _ log: @escaping LogFunction
   ) throws {
     // Changes of the network and questions to nodes work with any application.
     if App.self != NoApplication.self { try genesis.require(application: App.settings.name) }
     let shared = try SharedLink(
-      of: App.settings, genesis: genesis, from: checkpoint, peers: peers, settings: settings,
+      of: App.settings, genesis: genesis, from: checkpoint, over: route, settings: settings,
       log: log)
     try self.init(key: key, over: shared, timeout: timeout)
+  }
+
+  package convenience init(
+    genesis: Genesis, from checkpoint: TrustedCheckpoint?, over route: ClientRoute,
+    key: Ed25519.SecretKey, timeout: Duration, settings: ClientSettings, log: @escaping LogFunction
+  ) throws {
+    try self.init(genesis, checkpoint, route, ClientKey(key), timeout, settings, log)
   }
 
   package convenience init(key: Ed25519.SecretKey, on link: SharedLink) throws {

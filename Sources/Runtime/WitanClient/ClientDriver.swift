@@ -73,6 +73,7 @@ final class ClientDriver: @unchecked Sendable {
     performActions()
   }
 
+  var waitingSince: Micros? { engine.waitingSince }
   var hasCalls: Bool { !callers.isEmpty }
 
   private func performActions() {
@@ -110,13 +111,13 @@ final class ClientDriver: @unchecked Sendable {
     }
   }
 
-  /// A command that was signed earlier may have run in the former network, so it stays unknown.
-  func endCallsToOtherNetwork() {
+  /// A command that was signed earlier may have run already, so it stays unknown.
+  func endCalls(because objection: ClientFailure.Objection) {
     for tag in engine.tags.reversed() { engine.handle(.cancel(tag: tag), at: SystemClock.now) }
     while let action = engine.next() {
       switch action {
       case .finished(let tag, .failure(let failure)) where failure.effect == .willNeverRun:
-        perform(.finished(tag: tag, .failure(.notSent(.otherNetwork))))
+        perform(.finished(tag: tag, .failure(.notSent(objection))))
       default: perform(action)
       }
     }
@@ -127,7 +128,7 @@ final class ClientDriver: @unchecked Sendable {
     switch action {
     case .broadcast(let call, let excepted):
       // The link may know later members than the engine. Their answers make it follow.
-      send(call, to: link.members.members.map(\.id).filter { !excepted.contains($0) })
+      send(call, to: link.memberIDs.filter { !excepted.contains($0) })
     case .send(let call, let replica): send(call, to: [replica])
     case .finished(let tag, let result):
       callers.removeValue(forKey: tag)?.resume(returning: result.mapError { $0 })
@@ -142,13 +143,14 @@ final class ClientDriver: @unchecked Sendable {
 
   private func send(_ call: Call, to replicas: [ReplicaID]) {
     guard !replicas.isEmpty else { return }
-    let frame = call.encoded
-    // Until a replica is connected, each lane keeps its latest frame.
-    let lane: UInt64 =
+    let slot: UInt64 =
       switch call {
       case .query(let query): query.number % 64
       case .request: 64
       }
-    for replica in replicas { link.send(frame, to: replica, for: key, lane: lane) }
+    link.send(
+      .init(
+        frame: call.encoded, receivers: replicas, client: key, slot: slot,
+        waitingSince: engine.waitingSince))
   }
 }

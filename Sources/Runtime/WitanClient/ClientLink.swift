@@ -1,17 +1,6 @@
 import Witan
 import WitanText
 
-/// The way on which a node's own clients reach the replicas, if they can't dial them.
-package struct FrameCarrier: Sendable {
-  let node: ReplicaID
-  let send: @Sendable ([UInt8], _ receiver: ReplicaID) -> Void
-
-  package init(of node: ReplicaID, send: @escaping @Sendable ([UInt8], ReplicaID) -> Void) {
-    self.node = node
-    self.send = send
-  }
-}
-
 /// The connections to the replicas that one or several clients use.
 final class ClientLink: @unchecked Sendable {
   // Unchecked: used only on the loop's thread once that runs.
@@ -24,24 +13,13 @@ final class ClientLink: @unchecked Sendable {
   private(set) var members: Membership
   var window = SendWindow<PublicKey>()
   private var light: LightClient
-  private let connections: Connections
-  private let replicas: MemberConnections
-  /// Carries all frames in place of those connections.
-  private let carrier: FrameCarrier?
-  /// For each replica without a connection, the latest frame in each lane of each client, and the
-  /// latest question.
-  private var unsent: [ReplicaID: [PublicKey?: [UInt64: [UInt8]]]] = [:]
+  private let connector: ClientConnector
   private var inquiries: [UInt64: Inquiry] = [:]
   private var relays: [Digest: RelayedRequest] = [:]
   private var lastInquiry: UInt64 = 0
   /// The number of signatures that each replica may still have checked. A correct one needs about
   /// two for each call.
   private var credit: [ReplicaID: Int] = [:]
-  /// The replicas whose addresses were given, those with a connection, and those at whose address
-  /// another network has answered.
-  private let peers: Set<ReplicaID>
-  private var connected: Set<ReplicaID> = []
-  private var foreign: Set<ReplicaID> = []
 
   /// A question that goes to all replicas.
   private struct Inquiry {
@@ -51,77 +29,45 @@ final class ClientLink: @unchecked Sendable {
   }
 
   init(
-    from light: LightClient, among members: Membership, at peers: [ReplicaID: Address],
-    carrier: FrameCarrier? = nil, log: @escaping LogFunction
+    from light: LightClient, among members: Membership, over route: ClientRoute,
+    log: @escaping LogFunction
   ) throws(Diagnostic) {
     self.members = members
     self.light = light
     self.log = log
-    self.carrier = carrier
-    self.peers = Set(peers.keys)
     loop = try EventLoop()
-    connections = Connections(on: loop)
-    replicas = MemberConnections(
-      of: nil, among: members.members, at: peers,
-      try TLSContext(chain: light.verifier.chain, secret: nil),
-      connections, on: loop)
+    connector = try ClientConnector(
+      route, among: members, chain: light.verifier.chain, on: loop, log: log)
+    if case .local(let connection) = route { connection.attach(self) }
   }
 
   /// Keeps the connections open until the loop stops.
   func run() {
-    if let carrier {
-      // All members that the clients know may have left, but their own node knows the later ones.
-      send(lineageQuery, to: carrier.node, for: PublicKey())
-      return loop.run()
-    }
-    loop.iterationEnded = { [unowned self] in connections.flush() }
-    replicas.lineage = (
+    connector.replicas.lineage = (
       { [unowned self] in lineageQuery }, { [unowned self] in receive(lineage: $0) }
     )
-    replicas.isNeeded = { [unowned self] in
+    connector.replicas.isNeeded = { [unowned self] in
       !inquiries.isEmpty || !relays.isEmpty || drivers.values.contains(where: \.hasCalls)
     }
-    replicas.foundOtherNetwork = { [unowned self] in recordOtherNetwork(at: $0) }
-    replicas.start { [unowned self] event in
+    connector.run { [unowned self] event in
       switch event {
-      case .frame(let frame, .replica(let id)):
-        receive(frame, from: id, provedKey: replicas.provedKey(of: id))
-      case .disconnected(let id, _):
-        connected.remove(id)
-        for driver in drivers.values { driver.handle(.disconnected(id)) }
-      case .connected(let id):
-        connected.insert(id)
-        foreign = []
-        for relay in relays.values { replicas.send(relay.frame, to: id, .client) }
-        // Otherwise the calls would wait for their next retransmission.
-        for (key, frames) in unsent.removeValue(forKey: id) ?? [:] {
-          for (lane, frame) in frames { send(frame, to: id, for: key, lane: lane) }
-        }
-      case .unreachable(let id, let address, let reason):
-        log(.notice, "can't reach \(id) at \(address): \(reason)")
-      default: break
+      case .frame(let frame, let id, let key): receive(frame, from: id, provedKey: key)
+      case .reached(let id):
+        // All members that the clients know may have left, but their node knows the later ones.
+        if connector.isForwarded { askForLineage(of: [id]) }
+        for relay in relays.values { send(relay, to: connector.isForwarded ? memberIDs : [id]) }
+      case .lost(let id): for driver in drivers.values { driver.handle(.disconnected(id)) }
+      case .failed(let objection):
+        for driver in drivers.values { driver.endCalls(because: objection) }
       }
     }
-    loop.run()
-    replicas.stop()
-    connections.closeAll()
   }
 
-  /// Ends all calls if the network of this genesis is gone, as after a recovery. One faulty member
-  /// must not be able to cause that, so it takes all given addresses, or more than f voting power.
-  private func recordOtherNetwork(at replica: ReplicaID) {
-    foreign.insert(replica)
-    guard connected.isEmpty,
-      foreign.isSuperset(of: peers) || members.quorum.includesCorrect(members.power(of: foreign))
-    else { return }
-    foreign = []
-    log(.error, "\(ClientFailure.Objection.otherNetwork)")
-    for driver in drivers.values { driver.endCallsToOtherNetwork() }
-  }
+  var memberIDs: [ReplicaID] { members.members.map(\.id) }
 
   func remove(_ client: PublicKey) {
     drivers[client] = nil
-    for replica in unsent.keys { unsent[replica]?[client] = nil }
+    connector.remove(client)
   }
 
   /// Takes over what a client has verified, and returns what all of them have. A new or idle client
@@ -130,7 +76,7 @@ final class ClientLink: @unchecked Sendable {
   func share(_ verified: LightClient) -> LightClient {
     light.catchUp(with: verified)
     members = light.verifier.members(of: light.epoch) ?? members
-    if carrier == nil { replicas.admit(members.members) }
+    connector.admit(members)
     return light
   }
 
@@ -140,16 +86,15 @@ final class ClientLink: @unchecked Sendable {
     if light.isExpired { share(recent) }
   }
 
-  func send(_ frame: [UInt8], to replica: ReplicaID, for client: PublicKey?, lane: UInt64 = 0) {
-    if client != nil { credit[replica] = min(4_096, credit[replica, default: 0] + 4) }
-    if let carrier { return carrier.send(frame, replica) }
-    if !replicas.send(frame, to: replica, .client) {
-      unsent[replica, default: [:]][client, default: [:]][lane] = frame
+  func send(_ outgoing: ClientConnector.Outgoing) {
+    for replica in outgoing.receivers where outgoing.client != nil {
+      credit[replica] = min(4_096, credit[replica, default: 0] + 4)
     }
+    connector.send(outgoing)
   }
 
   func receive(_ frame: [UInt8], from replica: ReplicaID, provedKey: PublicKey? = nil) {
-    guard !NodeQuestion.isQuestion(frame) else { return receive(answer: frame, of: replica) }
+    guard !Call.isQuestion(frame) else { return receive(answer: frame, of: replica) }
     // Invalid frames are ignored: other replicas answer, too. A frame in another member's name
     // would make a session give up on that member.
     if frame.first == StatementKind.reply.rawValue, let reply = try? Reply(decoding: frame) {
@@ -157,15 +102,21 @@ final class ClientLink: @unchecked Sendable {
       // A faulty leader can make correct replicas refuse many old requests: that costs no credit.
       guard reply.signer == replica, let driver = drivers[reply.body.client], driver.awaits(reply)
       else { return }
-      if takeCredit(of: replica) { driver.handle(.reply(reply, provedKey: provedKey)) }
+      if takeCredit(of: replica) { pass(.reply(reply, provedKey: provedKey), to: driver) }
     } else if let answer = try? Answer(decoding: frame), answer.signer == replica {
       guard takeCredit(of: replica) else { return }
       if let driver = drivers[answer.body.client] {
-        driver.handle(.answer(answer))
+        pass(.answer(answer), to: driver)
       } else {
         receive(lineage: frame)
       }
     }
+  }
+
+  private func pass(_ response: ClientEngine.Event, to driver: ClientDriver) {
+    let before = driver.waitingSince
+    driver.handle(response)
+    if driver.waitingSince != before { connector.recordProgress(of: driver.key) }
   }
 
   /// It reveals no client's key, and is refused with the changes of members.
@@ -178,6 +129,10 @@ final class ClientLink: @unchecked Sendable {
     return Call.query(query).encoded
   }
 
+  private func askForLineage(of receivers: [ReplicaID]) {
+    send(.init(frame: lineageQuery, receivers: receivers, client: PublicKey()))
+  }
+
   private func receive(lineage frame: [UInt8]) {
     light.timeOfDay = SystemClock.timeOfDay
     let known = light.epoch
@@ -185,7 +140,7 @@ final class ClientLink: @unchecked Sendable {
     share(light)
     if light.epoch > known {
       for digest in relays.keys { relays[digest]?.begin(light.epoch, with: members) }
-      for relay in relays.values { broadcast(relay.frame) }
+      for relay in relays.values { send(relay, to: memberIDs) }
     }
     for driver in drivers.values { driver.catchUp() }
   }
@@ -200,7 +155,7 @@ final class ClientLink: @unchecked Sendable {
 
   /// Sends a request to all members, and gathers their replies for some time at most.
   func relay(
-    _ request: Request, within time: Micros, grace: Micros,
+    _ request: Request, of sender: UInt64, within time: Micros, grace: Micros,
     _ end: @escaping (RequestRelay.Result) -> Void
   ) {
     let digest = request.digest
@@ -209,21 +164,22 @@ final class ClientLink: @unchecked Sendable {
       return
     }
     var relay = RelayedRequest(
-      ReplyTally(for: request, among: members, in: light.epoch), grace: grace, for: end)
+      ReplyTally(for: request, among: members, in: light.epoch), of: sender, grace: grace, for: end)
     relay.timers = [loop.after(time) { [weak self] in self?.endRelay(of: digest) }]
     relays[digest] = relay
-    broadcast(relay.frame)
+    send(relay, to: memberIDs)
   }
 
-  private func broadcast(_ frame: [UInt8]) {
-    for member in members.members { replicas.send(frame, to: member.id, .client) }
+  private func send(_ relay: RelayedRequest, to receivers: [ReplicaID]) {
+    connector.send(
+      .init(frame: relay.frame, receivers: receivers, sender: relay.sender), keeping: false)
   }
 
   private func receive(relayed reply: Reply) {
     let digest = reply.body.request
     guard relays[digest]?.takeCredit(of: reply.signer) == true else { return }
     guard reply.statement.epoch <= light.epoch else {
-      return send(lineageQuery, to: reply.signer, for: PublicKey())
+      return askForLineage(of: [reply.signer])
     }
     guard let verified = try? light.verifier.verify(reply) else { return }
     switch relays[digest]?.add(verified, among: members) {
@@ -244,8 +200,8 @@ final class ClientLink: @unchecked Sendable {
     if case .replies(let few, _) = result,
       !members.quorum.isReached(by: members.power(of: few.map(\.signer)))
     {
-      let query = lineageQuery
-      for member in members.members { send(query, to: member.id, for: PublicKey()) }
+      connector.recordStall()
+      askForLineage(of: memberIDs)
     }
     for end in relay.callers { end(result) }
   }
@@ -264,15 +220,16 @@ final class ClientLink: @unchecked Sendable {
   }
 
   private func endInquiry(_ number: UInt64) {
-    if let inquiry = inquiries.removeValue(forKey: number) { inquiry.end(inquiry.results) }
+    guard let inquiry = inquiries.removeValue(forKey: number) else { return }
+    if inquiry.results.isEmpty { connector.recordStall() }
+    inquiry.end(inquiry.results)
   }
 
   /// The replicas may not be connected yet, or still be executing the block.
   private func repeatInquiry(_ number: UInt64, _ question: NodeQuestion) {
     guard let inquiry = inquiries[number] else { return }
-    for replica in members.members.map(\.id) where !inquiry.answered.contains(replica) {
-      send(question.frame(id: number), to: replica, for: nil)
-    }
+    let missing = memberIDs.filter { !inquiry.answered.contains($0) }
+    send(.init(frame: question.frame(id: number), receivers: missing))
     loop.after(.milliseconds(250)) { [weak self] in self?.repeatInquiry(number, question) }
   }
 
@@ -287,7 +244,7 @@ final class ClientLink: @unchecked Sendable {
     let isFirst = inquiries[number]?.results.updateValue(result, forKey: replica) == nil
     // Other members may have to be asked. This one answers again when the question is repeated.
     if isFirst, result["epoch"]?.unsigned ?? 0 > light.epoch.rawValue {
-      return send(lineageQuery, to: replica, for: PublicKey())
+      return askForLineage(of: [replica])
     }
     inquiries[number]?.answered.insert(replica)
     if members.members.allSatisfy({ $0.id == replica || inquiry.answered.contains($0.id) }) {

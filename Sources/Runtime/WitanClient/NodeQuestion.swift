@@ -2,7 +2,7 @@ import Witan
 import WitanText
 
 /// A question of a client that a node answers by itself, without agreement. Questions and answers
-/// are JSON, and so begin with a brace, which no other frame does.
+/// are JSON.
 ///
 /// ```
 /// {"id": 1, "method": "status"}
@@ -11,11 +11,6 @@ import WitanText
 package struct NodeQuestion: Sendable {
   package let method: String
   package let argument: [UInt8]
-
-  /// The maximum size of a question.
-  private static let sizeLimit = 1_024
-
-  package static func isQuestion(_ frame: [UInt8]) -> Bool { frame.first == UInt8(ascii: "{") }
 
   /// The number of further questions that take as long as this answer.
   package static func surcharge(for answer: [UInt8]) -> Int { answer.count / 4_096 }
@@ -33,7 +28,7 @@ package struct NodeQuestion: Sendable {
 
   /// The question in a frame, or nil if there is none.
   package static func read(_ frame: [UInt8]) -> (id: UInt64, question: NodeQuestion)? {
-    guard frame.count <= sizeLimit,
+    guard frame.count <= Call.questionBytes,
       let json = try? JSON(parsing: String(decoding: frame, as: UTF8.self)),
       let id = json["id"]?.unsigned, let method = json["method"]?.string,
       let argument = Hex.decode(json["argument"]?.string ?? "")

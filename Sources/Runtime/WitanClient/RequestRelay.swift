@@ -16,16 +16,16 @@ package final class RequestRelay: Sendable {
   private let link: ClientLink
 
   package init(
-    genesis: Genesis, from checkpoint: TrustedCheckpoint?, peers: [ReplicaID: Address]
+    genesis: Genesis, from checkpoint: TrustedCheckpoint?, over route: ClientRoute,
+    log: @escaping LogFunction = { _, _ in }
   ) throws {
     // The clients that get the replies apply their own trusting period.
     let light = LightClient(
       genesis: genesis, from: checkpoint, timeOfDay: SystemClock.timeOfDay,
       trustingPeriod: Duration(Micros(.max)),
       scheme: .remembered(SharedLink.verified))
-    link = try ClientLink(from: light, among: checkpoint?.members ?? genesis.members, at: peers) {
-      _, _ in
-    }
+    link = try ClientLink(
+      from: light, among: checkpoint?.members ?? genesis.members, over: route, log: log)
     try SystemThread(named: "witan-relay") { [link] in link.run() }.detach()
   }
 
@@ -33,12 +33,16 @@ package final class RequestRelay: Sendable {
 
   /// Blocks the calling thread, for some time at most. A request may be relayed any number of
   /// times. Once a quorum has refused it, the other members get the time of `grace`: the caller
-  /// needs their replies if a faulty member is among the first.
-  package func relay(_ request: Request, within time: Micros, grace: Micros = leastGrace) -> Result
-  {
+  /// needs their replies if a faulty member is among the first. A node in this process serves each
+  /// `sender` in its turn.
+  package func relay(
+    _ request: Request, of sender: UInt64 = 0, within time: Micros, grace: Micros = leastGrace
+  ) -> Result {
     let result = ConditionLock<Result?>(nil)
     link.loop.submit { [link] in
-      link.relay(request, within: time, grace: grace) { found in result.enter { $0 = found } }
+      link.relay(request, of: sender, within: time, grace: grace) { found in
+        result.enter { $0 = found }
+      }
     }
     return withExtendedLifetime(self) { result.wait { $0 } }
   }
@@ -49,6 +53,7 @@ struct RelayedRequest {
   enum Progress { case open, refused, complete }
 
   let frame: [UInt8]
+  let sender: UInt64
   let grace: Micros
   var callers: [(RequestRelay.Result) -> Void]
   var timers: [UInt64] = []
@@ -56,8 +61,12 @@ struct RelayedRequest {
   private var lastContent: ReplyTally.Content?
   private var counts: [ReplicaID: Int] = [:]
 
-  init(_ tally: ReplyTally, grace: Micros, for caller: @escaping (RequestRelay.Result) -> Void) {
+  init(
+    _ tally: ReplyTally, of sender: UInt64, grace: Micros,
+    for caller: @escaping (RequestRelay.Result) -> Void
+  ) {
     self.tally = tally
+    self.sender = sender
     self.grace = grace
     frame = Call.request(tally.request).encoded
     callers = [caller]

@@ -10,13 +10,11 @@ package final class SharedLink: Sendable {
   let genesis: Genesis
   let makeEngine: @Sendable (Signer) -> ClientEngine
   let keys = Mutex<Set<PublicKey>>([])
-  /// The bytes from each replica that a carrier has delivered, and that wait for the link's thread.
-  private let waitingBytes = Mutex<[ReplicaID: Int]>([:])
   private let isStarted = Atomic(false)
 
   package init(
     of application: ApplicationSettings, genesis: Genesis, from checkpoint: TrustedCheckpoint?,
-    peers: [ReplicaID: Address], carrier: FrameCarrier? = nil,
+    over route: ClientRoute,
     settings: ClientSettings = ClientSettings(), log: @escaping LogFunction
   ) throws {
     self.genesis = genesis
@@ -27,25 +25,10 @@ package final class SharedLink: Sendable {
     }
     let session = makeEngine(Signer(publicKey: PublicKey()) { _ in Signature() }).session
     link = try ClientLink(
-      from: session.light, among: session.members, at: peers, carrier: carrier, log: log)
+      from: session.light, among: session.members, over: route, log: log)
   }
 
   deinit { link.loop.stop() }
-
-  /// Takes a frame from a ``FrameCarrier``, unless too many of that replica wait.
-  package func receive(_ frame: [UInt8], from replica: ReplicaID) {
-    let size = frame.count + AdmissionLimits.frameOverhead
-    let hasRoom = waitingBytes.withLock { bytes in
-      guard bytes[replica, default: 0] + size <= 4 * Bounds.queryBytes else { return false }
-      bytes[replica, default: 0] += size
-      return true
-    }
-    guard hasRoom else { return }
-    submit { [weak self] in
-      self?.waitingBytes.withLock { $0[replica]? -= size }
-      self?.link.receive(frame, from: replica)
-    }
-  }
 
   package func renewTrust(from checkpoint: TrustedCheckpoint) {
     let recent = LightClient(

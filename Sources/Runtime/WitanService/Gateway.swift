@@ -53,11 +53,10 @@ public final class Gateway<App: ReplicatedApplication>: Sendable {
 
   private func offer() throws -> Service.Offer {
     let configuration = node.configuration
-    // The node itself knows the latest members, and where they are.
-    var peers = configuration.knownNodes
-    peers[try configuration.id] = node.status.address
     let relay = try RequestRelay(
-      genesis: configuration.genesis, from: configuration.checkpoint, peers: peers)
+      genesis: configuration.genesis, from: configuration.checkpoint,
+      over: node.route(in: .gateway),
+      log: configuration.log)
     let schema = HTTPResponse.json(JSON(schemaOf: App.self, isForGateway: true))
     var offer = Service.Offer()
     offer.isPublic = true
@@ -74,8 +73,7 @@ public final class Gateway<App: ReplicatedApplication>: Sendable {
     return offer
   }
 
-  /// The members see all clients of a gateway as one address. This limit keeps a client with
-  /// expensive requests from filling that address's share.
+  /// A waiting call holds a thread. This limit keeps one address from taking all of them.
   private func withinLimit(
     _ call: HTTPRequest, _ body: () throws -> HTTPResponse
   ) rethrows -> HTTPResponse {
@@ -132,7 +130,7 @@ public final class Gateway<App: ReplicatedApplication>: Sendable {
     }
     let grace = try min(
       max(RequestRelay.leastGrace, .milliseconds(call.number("wait"))), Self.patience)
-    switch relay.relay(request, within: Self.patience, grace: grace) {
+    switch relay.relay(request, of: call.sender, within: Self.patience, grace: grace) {
     case .receipt(var receipt):
       receipt.lineage.removeAll { $0.certificate.epoch < epoch }
       return .bytes(receipt.encoded)

@@ -18,6 +18,8 @@ struct Caller {
   var addresses = 1
   /// Whether its keys are at the address of the caller before it, like other users of one gateway.
   var sharesAddress = false
+  /// Whether it keeps to the member of `Scenario.through` whatever happens, like a node's own client.
+  var staysWithItsMember = false
   var timeout = Duration.minutes(10)
   /// The time of its first call.
   var begins: Micros = 0
@@ -71,6 +73,7 @@ extension [Caller] {
     }
     scenario.clients = scenario.gateways.reduce(0, +)
     var configuration = scenario.configuration
+    configuration.clientsChangeNodes = !contains(where: \.staysWithItsMember)
     configuration.watch.formUnion(watch)
     var cluster = try Cluster(configuration)
     cluster.plan(scenario.faults)

@@ -16,7 +16,8 @@
 //    network's latest block).
 // 4. Batching, timers and flow control: `CallQueue` (packs calls into requests), `Deadlines`
 //    (timers of calls), `ClientPacing` (retransmission time-outs), `Deliveries` (back-off from busy
-//    members), `SendWindow` (limits the bytes in flight).
+//    members), `SendWindow` (limits the bytes in flight), `NodeChoice` (for a client that calls
+//    through one node).
 // 5. Offline verification: `LightClient` (follows the members, checks certificates), `Receipt`
 //    (proves an execution), `RowProof` (proves rows), `CertifiedBlock` (proves a decision), `Audit`
 //    (finds the members that caused a fork).
@@ -101,6 +102,8 @@ public struct ClientEngine: Sendable {
   /// for this block or a later one, so that they never go back in time.
   private var certified: SequenceNumber = 0
   private var deliveries = Deliveries()
+  /// The time of the first query since any attempt has succeeded.
+  private var firstUnansweredQuery: Micros?
   /// Whether new requests must wait, because the clients that share these connections have too many
   /// bytes in flight (see `SendWindow`). After clearing this flag, handle a `.timer` event so that
   /// the waiting calls are sent.
@@ -144,6 +147,12 @@ public struct ClientEngine: Sendable {
   /// which the oldest of them began.
   package var backlog: (calls: Int, since: Micros?) {
     (requests.count, requests.oldest.flatMap { calls[$0]?.began })
+  }
+
+  /// The time since which the present request, or all reads, have had no result. Nil if none waits.
+  package var waitingSince: Micros? {
+    if case .idle = session.phase { return firstUnansweredQuery }
+    return min(session.pacing.sentAt, firstUnansweredQuery ?? session.pacing.sentAt)
   }
 
   package var bytesInFlight: Int { requests.bytesInFlight }
@@ -282,6 +291,7 @@ public struct ClientEngine: Sendable {
 
   private mutating func end(_ tag: UInt64, _ result: Result<CallOutcome, ClientFailure>) {
     calls[tag] = nil
+    if calls.isEmpty { firstUnansweredQuery = nil }
     timeouts.remove(tag)
     pauses.remove(tag)
     lastChances.remove(tag)
@@ -364,6 +374,7 @@ public struct ClientEngine: Sendable {
   // MARK: The session
 
   private mutating func feed(_ input: ClientSession.Input) {
+    if case .read = input { firstUnansweredQuery = firstUnansweredQuery ?? now.uptime }
     var effects: [ClientSession.Effect] = []
     session.handle(input, at: now.uptime, into: &effects)
     perform(effects)
@@ -394,6 +405,7 @@ public struct ClientEngine: Sendable {
   /// Gives each call its part of a reply or an answer.
   private mutating func finish(_ sessionTag: UInt64, with result: ClientSession.Completion) {
     let bytes = try? result.get().bytes
+    if bytes != nil { firstUnansweredQuery = nil }
     var parts: [(tag: UInt64, results: ArraySlice<CallResult>)] = []
     if sessionTag == Self.requestTag {
       let wasRepeated = exchange(&deliveries, with: Deliveries()).wasRepeated

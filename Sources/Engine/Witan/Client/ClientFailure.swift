@@ -89,6 +89,8 @@ extension ClientFailure {
     case expired
     /// The nodes at the members' addresses have another genesis.
     case otherNetwork
+    /// The nodes through which the client calls don't list its key or address.
+    case notListed
 
     public var description: String {
       switch self {
@@ -102,6 +104,9 @@ extension ClientFailure {
       case .otherNetwork:
         "the nodes belong to a network with another genesis, as after a recovery; get their present"
           + " genesis from an operator that you trust"
+      case .notListed:
+        "the node doesn't forward calls for this client; its operator can list the client's key or"
+          + " address with --forward-for"
       case .exhausted: "all request numbers are used; continue with another key"
       }
     }

@@ -7,6 +7,7 @@ struct Deadlines: Sendable {
   private var times: [UInt64: Micros] = [:]
 
   var first: Micros? { entries.first?.time }
+  var count: Int { times.count }
 
   mutating func add(_ tag: UInt64, at time: Micros) {
     times[tag] = time

@@ -16,6 +16,9 @@ struct ClientConnections {
   var places = AdmissionLimits.requests
 
   var count: Int { open.count }
+  /// The open connections that aren't lanes of members.
+  // any order: they are counted
+  var directCount: Int { open.keys.count { Tunnel.owner(of: $0) == nil } }
   var awaitedReplies: Int { waiting.count }
 
   mutating func open(_ connection: UInt64) {

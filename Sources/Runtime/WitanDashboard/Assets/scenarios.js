@@ -38,11 +38,12 @@ judge real
 adversary equivocating-leader on 0
 `,
   'Consortium': `# Seven organisations, far apart. One member is down, and another one lies.
-# Three gateways make small calls, and two outside clients expensive ones.
+# Three organisations make small calls through their members, and two outside clients expensive ones.
 replicas 7
 blocks 60
 clients 14
 gateways 4,4,4
+through 3,4,5
 operations 100
 unit-times 150us
 judge simulated

@@ -12,6 +12,11 @@ public struct NodeConfiguration: Sendable {
   public var peers: [ReplicaID: Address]
   /// The members or followers that feed this node while it isn't a member. It asks them in rotation.
   public var sources: [ReplicaID: Address] = [:]
+  /// The members that forward the calls of a follower's own clients, door and gateway. Each must list
+  /// the follower's key or address. Without any, those clients connect to all members.
+  public var callsThrough: [ReplicaID: Address] = [:]
+  /// The outside clients whose calls this member forwards to the others. Its own key is always listed.
+  public var listedClients: [ListedClient] = []
   public var address: Address
   /// The address at which others reach this node. By default ``address``, or, if that is a wildcard
   /// like 0.0.0.0, the node's own entry in ``peers``. Without any, only this node can dial.
@@ -77,6 +82,11 @@ extension NodeConfiguration {
       guard sources[id] == nil else {
         throw Diagnostic("\(id) can't follow itself", remedy: "give other nodes as its sources")
       }
+      guard callsThrough.isEmpty || !sources.isEmpty else {
+        throw Diagnostic(
+          "only a follower calls through other nodes", remedy: "give its sources, or leave that out"
+        )
+      }
       return id
     }
   }
@@ -89,6 +99,6 @@ extension NodeConfiguration {
     return try TCPTransport(
       genesis: genesis, identity: id, key: key, listening: address, advertising: advertisedAddress,
       peers: knownNodes, sources: sources, addressFolder: (storage as? DataFolder)?.path,
-      clientLimit: clientLimit)
+      clientLimit: clientLimit, listedClients: listedClients)
   }
 }

@@ -9,6 +9,8 @@ final class Mailbox: Sendable {
     indirect case executed(ExecutionJob.Done)
     /// A signed request that didn't come over a connection.
     case submitted(Verified<Request>)
+    /// A frame that a client in this process wants forwarded.
+    case localCall(TunnelFrame, connection: UInt64, sender: UInt64)
     /// An inspection is waiting.
     case wake
     /// A write to the disk failed, and the node has to end.

@@ -11,7 +11,7 @@ extension Node {
 
   /// A client of this node's network. Like any other, it trusts no single replica.
   ///
-  /// It reaches the members as the node does, also over your own ``Transport``. The same key gives
+  /// On a member, it uses the node's connections, also over your own ``Transport``. The same key gives
   /// the same client, and up to `ApplicationClient.sharingLimit` can exist at a time. The call
   /// waits while the node starts, and throws once it has stopped.
   public func client(_ key: Ed25519.SecretKey) async throws -> ApplicationClient<App> {
@@ -37,13 +37,24 @@ extension Node {
     // Receipts can be verified only from where their client began, so it begins as early as it may.
     let light = LightClient(
       genesis: genesis, from: configuration.checkpoint, timeOfDay: SystemClock.timeOfDay)
+    return try SharedLink(
+      of: App.settings, genesis: genesis,
+      from: light.isExpired ? ownCheckpoint : configuration.checkpoint,
+      over: route(in: .organisation), log: configuration.log)
+  }
+
+  /// The way from clients in this process to the members. A follower has no connections to them, so
+  /// its clients are like any outside ones.
+  package func route(in lane: Tunnel.Lane) -> ClientRoute {
+    if configuration.sources.isEmpty || configuration.transport != nil {
+      return .local(localConnections.open(to: identity, in: lane, through: mailbox))
+    }
+    guard configuration.callsThrough.isEmpty else {
+      return .through(configuration.callsThrough, as: Signer(configuration.key), lane)
+    }
+    // The node itself knows the latest members, and where they are.
     var peers = configuration.knownNodes
     peers[identity] = status.address
-    let link = try SharedLink(
-      of: App.settings, genesis: genesis,
-      from: light.isExpired ? ownCheckpoint : configuration.checkpoint, peers: peers,
-      carrier: tunnel?.carrier, log: configuration.log)
-    tunnel?.deliverResponses(to: link)
-    return link
+    return .direct(peers)
   }
 }

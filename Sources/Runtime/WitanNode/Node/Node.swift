@@ -15,12 +15,11 @@ public final class Node<App: ReplicatedApplication>: Sendable {
   let identity: ReplicaID
   /// A request may arrive twice: from its client, and in a block.
   private let verified = VerificationCache(capacity: 1 << 16)
-  private let mailbox = Mailbox()
+  let mailbox = Mailbox()
   let published = PublishedState()
   private let inspections = Inspections()
   private let watch: ExecutionWatch
-  /// Nil unless the configuration has a transport of its own.
-  let tunnel: ClientTunnel?
+  let localConnections = LocalConnections()
   /// The error with which the node has ended. Calls that wait for the node throw it, too.
   private let failure = Mutex<(any Error)?>(nil)
   let clients = Mutex(Clients())
@@ -52,7 +51,6 @@ public final class Node<App: ReplicatedApplication>: Sendable {
     self.application = watched
     self.configuration = configuration
     self.identity = identity
-    tunnel = configuration.transport.map { ClientTunnel(over: $0, of: identity) }
   }
 
   /// Runs the node until the task is cancelled. Then it finishes what it is writing, closes its
@@ -123,7 +121,7 @@ public final class Node<App: ReplicatedApplication>: Sendable {
       hasLostVotes: records == nil,
       nonce: .random(in: 0 ... .max), pages: worker.pages, at: SystemClock.now,
       application: application)
-    let transport = try tunnel ?? configuration.makeTransport()
+    let transport = try configuration.makeTransport()
     let mailbox = mailbox
     let address = try transport.start { mailbox.append($0) }
     defer { transport.stop() }
@@ -132,7 +130,7 @@ public final class Node<App: ReplicatedApplication>: Sendable {
     let loop = try ReplicaLoop(
       host, worker, solver, configuration, transport: transport, mailbox: mailbox,
       published: published,
-      inspections: inspections, watch: watch)
+      inspections: inspections, watch: watch, local: localConnections)
     try loop.run(replacingJournal: records?.isEmpty ?? true)
   }
 

@@ -19,8 +19,9 @@ extension NodeConfiguration {
     let buffers = GuestLimits.bufferedBytes(forFramesOf: limits.clientFrameBytes)
     bound.add("connections of clients", sessions + buffers + GuestLimits.uncountedBytes)
 
-    let unsent = limits.queueBytes(for: .votes) + limits.queueBytes(for: .bulk)
-    bound.add("connections of members", (members - 1) * (2 * limits.replicaFrameBytes + unsent))
+    let unsent = [.votes, .bulk, .calls].map(limits.queueBytes).reduce(0, +)
+    bound.add("connections of members", (members - 1) * (3 * limits.replicaFrameBytes + unsent))
+    bound.add("forwarded calls", Tunnel.memoryBound(members: members, parameters: parameters))
     if followers > 0 {
       bound.add(
         "connections of followers",

@@ -9,6 +9,7 @@ final class Exchange: @unchecked Sendable {
 
   let members: MemberConnections
   let feeds: FeedConnections
+  var listedClients: [ListedClient] = []
   private let addressFolder: String?
   private var addressFile: AddressFile?
   private let loop: EventLoop
@@ -17,7 +18,7 @@ final class Exchange: @unchecked Sendable {
   private let signer: Signer
   private var clientFrameBytes: Int
   /// The connections of clients, each with the time at which it last sent a frame.
-  private var clients: [UInt64: (origin: UInt64, usedAt: Micros)] = [:]
+  private var clients: [UInt64: (origin: UInt64, usedAt: Micros, hasSpoken: Bool)] = [:]
   /// The latest clients that left. Their addresses still pay for the answers to their questions.
   private var left: [(number: UInt64, origin: UInt64)] = []
   private var guests: GuestLimits
@@ -132,10 +133,11 @@ final class Exchange: @unchecked Sendable {
         if let direction = frame.feed {
           feeds.send(frame.bytes, to: id, direction)
         } else {
-          members.send(frame.bytes, to: id, frame.isBulk ? .bulk : .votes)
+          members.send(
+            frame.bytes, to: id, frame.isForwarded ? .calls : frame.isBulk ? .bulk : .votes)
         }
       case .client(let number):
-        if NodeQuestion.isQuestion(frame.bytes),
+        if Call.isQuestion(frame.bytes),
           let origin = connections[number]?.origin
             ?? left.last(where: { $0.number == number })?.origin
         {
@@ -143,8 +145,10 @@ final class Exchange: @unchecked Sendable {
         }
         guard let connection = connections[number] else { continue }
         connections.send(frame.bytes, over: connection)
+        // A faulty member chooses the size of what is forwarded, so the client doesn't pay for that.
         let debt = guests.charge(
-          sent: frame.bytes.count, to: connection.origin, at: SystemClock.uptime)
+          sent: frame.isForwarded ? 0 : frame.bytes.count, to: connection.origin,
+          at: SystemClock.uptime)
         if debt > 0 { connections.pause(connection, for: debt) }
         limitBuffers(after: frame.bytes.count)
       }
@@ -161,7 +165,7 @@ final class Exchange: @unchecked Sendable {
       switch purpose {
       case .client: clientFrameBytes
       case .feed: Feed.questionBytes
-      case .votes, .bulk: Bounds.frameBytes
+      case .votes, .bulk, .calls: Bounds.frameBytes
       }
     }
     guard guests.allowsHandshake(from: peer.origin, at: SystemClock.uptime),
@@ -172,7 +176,7 @@ final class Exchange: @unchecked Sendable {
       return
     }
     let connection = connections.add(socket, channel, origin: peer.origin) {
-      [unowned self] in handle($0, $1)
+      [unowned self] in handle($0, $1, from: peer)
     }
     if let number = guests.beginHandshake(connection.number, from: peer.origin),
       let displaced = connections[number]
@@ -181,7 +185,9 @@ final class Exchange: @unchecked Sendable {
     }
   }
 
-  private func handle(_ connection: Connection, _ event: Connections.Event) {
+  private func handle(
+    _ connection: Connection, _ event: Connections.Event, from peer: SocketAddress
+  ) {
     switch event {
     case .opened, .closed: guests.endHandshake(connection.number)
     case .frame, .read: break
@@ -192,21 +198,22 @@ final class Exchange: @unchecked Sendable {
       return connections.close(connection, ConnectionFailure("it names no protocol"))
     }
     switch purpose {
-    case .client: serve(connection, event)
+    case .client: serve(connection, event, from: peer)
     case .feed: feeds.handle(connection, event)
-    case .votes, .bulk: members.handle(connection, event)
+    case .votes, .bulk, .calls: members.handle(connection, event)
     }
   }
 
   // MARK: Clients
 
-  private func serve(_ connection: Connection, _ event: Connections.Event) {
+  private func serve(_ connection: Connection, _ event: Connections.Event, from peer: SocketAddress)
+  {
     switch event {
     case .opened:
       connection.channel.queueLimit = ConnectionPurpose.client.queueLimit
       guests.add(connection.origin)
       events.append(.clientJoined(connection.number, address: connection.origin))
-      clients[connection.number] = (connection.origin, SystemClock.uptime)
+      clients[connection.number] = (connection.origin, SystemClock.uptime, false)
       guard let origin = guests.crowding else { return }
       let idlest = clients.lazy.filter { $0.value.origin == origin }.min {
         ($0.value.usedAt, $0.key) < ($1.value.usedAt, $1.key)
@@ -215,9 +222,14 @@ final class Exchange: @unchecked Sendable {
         evict(idlest, because: "too many clients are connected")
       }
     case .frame(let frame):
-      clients[connection.number]?.usedAt = SystemClock.uptime
+      let isFirst = clients[connection.number]?.hasSpoken == false
+      clients[connection.number] = (connection.origin, SystemClock.uptime, true)
+      // Only the first frame can be a hello, so that a connection costs one signature check at most.
+      if isFirst, case .hello(let key, let signature)? = try? TunnelFrame(decoding: frame) {
+        return greet(connection, from: peer, as: key, signature)
+      }
       guard !members.receiveAddresses(frame, from: connection),
-        !NodeQuestion.isQuestion(frame)
+        !Call.isQuestion(frame)
           || guests.allowsQuestion(from: connection.origin, at: SystemClock.uptime)
       else { return }
       add(.frame(frame, from: .client(connection.number)))
@@ -234,6 +246,23 @@ final class Exchange: @unchecked Sendable {
       guests.remove(connection.origin)
       left = left.suffix(255) + [(connection.number, connection.origin)]
       events.append(.clientLeft(connection.number))
+    }
+  }
+
+  /// Reports a client that the operator has listed. A proved key takes its own turns, even behind a
+  /// shared address.
+  private func greet(
+    _ connection: Connection, from peer: SocketAddress, as key: PublicKey, _ signature: Signature
+  ) {
+    if listedClients.contains(where: { $0.includes(key) }),
+      let binding = connection.channel.binding,
+      TunnelFrame.signedHello(on: binding, chain: context.chain).withUnsafeBytes({
+        SignatureScheme.ed25519.verifies(signature, of: $0, by: key)
+      })
+    {
+      events.append(.clientListed(connection.number, sender: key.senderNumber))
+    } else if listedClients.contains(where: { $0.includes(peer) }) {
+      events.append(.clientListed(connection.number, sender: connection.origin))
     }
   }
 

@@ -3,8 +3,8 @@ import WitanText
 
 /// TLS connections over TCP, on one thread.
 ///
-/// Each pair of replicas has two connections, one for votes and one for large frames. Either of
-/// them may open these. A follower opens one to each of its sources. Everyone else is a client.
+/// Each pair of replicas has three connections: for votes, for large frames, and for the calls that
+/// they forward. Either of them may open these. A follower opens one to each of its sources. Everyone else is a client.
 public final class TCPTransport: Transport {
   private let loop: EventLoop
   private let exchange: Exchange
@@ -18,12 +18,15 @@ public final class TCPTransport: Transport {
   public init(
     genesis: Genesis, identity: ReplicaID, key: Ed25519.SecretKey, listening address: Address,
     advertising advertised: Address? = nil, peers: [ReplicaID: Address],
-    sources: [ReplicaID: Address] = [:], addressFolder: String? = nil, clientLimit: Int = 1_024
+    sources: [ReplicaID: Address] = [:], addressFolder: String? = nil, clientLimit: Int = 1_024,
+    listedClients: [ListedClient] = []
   ) throws(Diagnostic) {
     loop = try EventLoop()
     exchange = try Exchange(
       loop, genesis, identity: identity, key: key, peers: peers, sources: sources,
       addressFolder: addressFolder, clientLimit: clientLimit)
+    // The operator's own commands may have no other key.
+    exchange.listedClients = [ListedClient(key.publicKey)] + listedClients
     self.address = address
     self.advertised = advertised ?? (address.isWildcard ? peers[identity] : nil)
   }

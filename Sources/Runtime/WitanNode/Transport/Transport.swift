@@ -36,7 +36,7 @@ extension Transport {
 public struct OutgoingFrame: Sendable {
   public enum Receiver: Hashable, Sendable {
     case replica(ReplicaID)
-    /// The connection of a client.
+    /// The connection of a client. Its number must be below 2⁶².
     case client(UInt64)
   }
 
@@ -44,6 +44,9 @@ public struct OutgoingFrame: Sendable {
   public let receiver: Receiver
   /// Whether the frame may take long, and must not delay votes.
   public let isBulk: Bool
+  /// Whether the frame is a call that a member forwards for its client, or a response to one. Give
+  /// these a queue of their own, so that clients can't displace blocks or pages.
+  public var isForwarded: Bool { TunnelFrame.handles(bytes) }
   /// Nil unless the frame goes from a follower to its source, or back.
   var feed: Feed.Direction?
 

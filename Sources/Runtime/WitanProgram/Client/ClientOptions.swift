@@ -8,6 +8,7 @@ package struct ClientOptions: Sendable {
   package var cluster: String?
   var genesis: String?
   var peers: [Peer]?
+  var through: [Peer]?
   package var key: String?
   var checkpoint: String?
   var trustDays: UInt64?
@@ -35,6 +36,10 @@ package struct ClientOptions: Sendable {
       "key file that signs your calls (default: the cluster's owner or administrator key, or a new key)"
     ),
     .option(
+      "through", \.through, .peers,
+      "members that forward your calls to the others, instead of --peers; each must list you with --forward-for"
+    ),
+    .option(
       "trust-days", \.trustDays, .integer(1...UInt64(100_000)),
       "maximum age in days at which the genesis or --trust is still trusted (default: 14; unlimited with --cluster)"
     ),
@@ -46,12 +51,16 @@ package struct ClientOptions: Sendable {
   package static let parameters = offline + online
 
   func network() throws -> (genesis: Genesis, peers: [ReplicaID: Address]) {
+    guard peers == nil || through == nil else {
+      throw Diagnostic("--peers and --through exclude each other", remedy: "give one of them")
+    }
     if let cluster {
       let folder = try ClusterFolder(cluster)
-      return (folder.genesis, folder.addresses)
+      return (folder.genesis, through?.addresses ?? folder.addresses)
     }
-    guard let genesis, let peers else {
-      throw Diagnostic("--cluster is missing", remedy: "give it, or --genesis and --peers")
+    guard let genesis, let peers = peers ?? through else {
+      throw Diagnostic(
+        "--cluster is missing", remedy: "give it, or --genesis with --peers or --through")
     }
     return (try Genesis(file: genesis), peers.addresses)
   }
@@ -122,10 +131,17 @@ package struct ClientOptions: Sendable {
     // The user of a cluster on this machine has all its keys.
     if cluster != nil { settings.trustingPeriod = Duration(Micros(.max)) }
     if let trustDays { settings.trustingPeriod = .seconds(trustDays * 86_400) }
+    let secret = try secret()
     return try ApplicationClient(
-      genesis: genesis, from: checkpoint.map { try TrustedCheckpoint(file: $0) }, peers: peers,
-      key: secret(), timeout: limitingCalls ? Duration(timeout) : .days(7), settings: settings,
-      log: { if $0 >= .warning { Log.print($0, $1) } })
+      genesis: genesis, from: checkpoint.map { try TrustedCheckpoint(file: $0) },
+      over: route(to: peers, as: secret), key: secret,
+      timeout: limitingCalls ? Duration(timeout) : .days(7), settings: settings, log: Self.log)
+  }
+
+  static let log: LogFunction = { if $0 >= .warning { Log.print($0, $1) } }
+
+  func route(to peers: [ReplicaID: Address], as key: Ed25519.SecretKey) -> ClientRoute {
+    through == nil ? .direct(peers) : .through(peers, as: Signer(key))
   }
 
   /// Waits for an asynchronous operation. A signal or the time-out cancels it.
@@ -154,6 +170,10 @@ package struct ClientOptions: Sendable {
       throw Diagnostic(
         "the known members are too old to be trusted",
         remedy: "give a recent --trust, or more --trust-days")
+    } catch ClientFailure.notSent(.notListed) {
+      throw Diagnostic(
+        "the node doesn't forward calls for this key or address",
+        remedy: "ask its operator to list one of them with --forward-for")
     } catch is CancellationError {
       throw Diagnostic.environment(
         "the call was interrupted; a write may still be executed", remedy: "see witan client status"

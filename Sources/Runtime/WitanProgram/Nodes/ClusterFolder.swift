@@ -60,6 +60,7 @@ package struct ClusterFolder: Sendable {
         data data
         listen \(peer.address)
         peers \(list)
+        forward-for 127.0.0.1
 
         """, to: "\(folder)/config")
     }

@@ -116,12 +116,22 @@ enum DoctorCommand {
       if let own = options.replica, let address = options.advertise {
         addresses[ReplicaID(own)] = address
       }
-      let client = try ApplicationClient<NoApplication>(
-        genesis: genesis, from: options.checkpoint.map { try TrustedCheckpoint(file: $0) },
-        peers: addresses, key: key)
-      statuses = try ClientOptions().wait { await client.statuses(within: .seconds(3)) }
-      membership = client.members
-      health = NetworkHealth(of: client.members, statuses: statuses)
+      let checkpoint = try options.checkpoint.map { try TrustedCheckpoint(file: $0) }
+      var clients = [
+        try ApplicationClient<NoApplication>(
+          genesis: genesis, from: checkpoint, peers: addresses, key: key)
+      ]
+      // Only the node may be able to reach a member behind a NAT or a firewall.
+      if let nodes = options.through?.addresses ?? ownNode(options, in: genesis, with: key) {
+        clients.append(
+          try ApplicationClient(genesis: genesis, from: checkpoint, through: nodes, key: key))
+      }
+      for client in clients where membership.members.contains(where: { statuses[$0.id] == nil }) {
+        let found = try ClientOptions().wait { await client.statuses(within: .seconds(3)) }
+        if found.count >= statuses.count { membership = client.members }
+        statuses.merge(found) { direct, _ in direct }
+      }
+      health = NetworkHealth(of: membership, statuses: statuses)
     }
     if let warning = membership.faultWarning { output.warning(warning) }
     let members = membership.members
@@ -141,6 +151,15 @@ enum DoctorCommand {
         in: folder, of: replica.map { .init(genesis: genesis.digest, replica: $0) }, output)
     }
     return findings + (health == nil ? [] : members.map { peer($0.id, statuses[$0.id], health) })
+  }
+
+  private static func ownNode(
+    _ options: NodeCommand.Options, in genesis: Genesis, with key: Ed25519.SecretKey
+  ) -> [ReplicaID: Address]? {
+    let first = genesis.members.members.first { $0.key == key.publicKey }?.id
+    guard let id = options.replica.map({ ReplicaID($0) }) ?? first, let address = options.listen
+    else { return nil }
+    return [id: address.isWildcard ? Address(host: "127.0.0.1", port: address.port) : address]
   }
 
   private static func data(in path: String, of owner: Journal.Owner?, _ output: Output) -> [Finding]

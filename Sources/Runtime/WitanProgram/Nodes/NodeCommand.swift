@@ -14,6 +14,8 @@ package enum NodeCommand {
     var advertise: Address?
     var peers: [Peer]?
     var follow: [Peer]?
+    var through: [Peer]?
+    var listed: [ListedClient]?
     var gateway: Address?
     var door: String?
     var allowsOneToken = false
@@ -51,6 +53,13 @@ package enum NodeCommand {
       .option(
         "follow", \.follow, .peers,
         "nodes from which this node gets blocks while it isn't a member"),
+      .option(
+        "through", \.through, .peers,
+        "members that forward the calls of a follower's door and gateway (default: connect to all)"),
+      .option(
+        "forward-for", \.listed, .listedClients,
+        "keys, IP addresses or networks of clients that may call through this member (default: its own key)"
+      ),
       .option(
         "replica", \.replica, .integer(0...UInt32.max),
         "the replica's number (default: looked up in the genesis by its key)"),
@@ -216,6 +225,8 @@ package enum NodeCommand {
       peers: options.peers?.addresses ?? [:])
     configuration.identity = options.replica.map { ReplicaID($0) }
     configuration.sources = options.follow?.addresses ?? [:]
+    configuration.callsThrough = options.through?.addresses ?? [:]
+    configuration.listedClients = options.listed ?? []
     configuration.advertisedAddress = options.advertise
     configuration.clientLimit = options.clientLimit ?? configuration.clientLimit
     configuration.cacheBytes = options.cacheBytes.map(Int.init) ?? configuration.cacheBytes

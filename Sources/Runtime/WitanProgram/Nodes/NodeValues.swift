@@ -49,6 +49,13 @@ extension ValueKind where Value == [Peer] {
     of: .peer, count: 1...4_096, example: "0=127.0.0.1:7600,1=127.0.0.1:7601")
 }
 
+extension ValueKind where Value == [ListedClient] {
+  static let listedClients: ValueKind = .list(
+    of: ValueKind<ListedClient>(
+      placeholder: "CLIENT", parse: { (text) throws(Diagnostic) in try ListedClient(text) },
+      format: \.description), count: 1...4_096, example: "127.0.0.1,10.0.0.0/24")
+}
+
 extension KeyFile {
   /// Reads the key file that an option names.
   static func read(_ path: String, of option: String = "--key", remedy: String) throws

@@ -139,7 +139,7 @@ enum OfflineCommands {
     }
     let relay = try RequestRelay(
       genesis: genesis, from: options.checkpoint.map { try TrustedCheckpoint(file: $0) },
-      peers: peers)
+      over: options.route(to: peers, as: options.secret()), log: ClientOptions.log)
     let end = SystemClock.uptime + options.timeout
     while SystemClock.uptime < end, !output.isInterrupted() {
       switch relay.relay(request, within: min(options.timeout, .seconds(5))) {

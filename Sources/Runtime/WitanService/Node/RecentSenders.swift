@@ -56,12 +56,13 @@ struct RecentSenders: Sendable {
 }
 
 extension Sender {
-  /// A replica's ID, an IPv4 address, or an IPv6 network. The number of an address
+  /// A replica's ID, a member's lane, an IPv4 address, or an IPv6 network. The number of an address
   /// consists of its bytes.
   var name: String {
     switch self {
     case .replica(let id): return "\(id)"
     case .address(let number):
+      if let (member, lane) = Tunnel.owner(of: number) { return "the \(lane) of \(member)" }
       let bytes = number.encoded
       if bytes == [0, 0, 0, 0, 0, 0, 0, 1] { return "::1" }
       if number >> 32 == 0 || bytes.starts(with: [0, 0, 0xFF, 0xFF]) {

@@ -69,6 +69,13 @@ package struct SocketAddress: Sendable {
     return (socket, port)
   }
 
+  /// The 16 bytes of the IP address. An IPv4 address is mapped to IPv6.
+  package var ipBytes: [UInt8] {
+    var bytes = [UInt8](repeating: 0, count: 16)
+    withUnsafePointer(to: raw) { witan_ip_bytes($0, &bytes) }
+    return bytes
+  }
+
   /// The bytes that identify the machine.
   package var origin: UInt64 { withUnsafePointer(to: raw) { witan_origin($0) } }
 }

@@ -26,6 +26,11 @@ public struct FrameLimits: Hashable, Sendable {
 
   /// The bytes that may wait to be sent over a member's connection.
   package func queueBytes(for purpose: ConnectionPurpose) -> Int {
-    purpose == .bulk ? queueBytes : queueBytes / 4
+    switch purpose {
+    case .bulk: queueBytes
+    // Room for the requests that both lanes may have in flight.
+    case .calls: queueBytes / 2
+    case .votes, .client, .feed: queueBytes / 4
+    }
   }
 }

@@ -48,6 +48,10 @@ package final class MemberConnections {
   package var foundOtherNetwork: ((ReplicaID) -> Void)?
   /// Whether this node has sources. It then dials members only while it is one of them.
   package var follows = false
+  /// Whether a client connects only to the replicas whose addresses it was given.
+  package var keepsToConfigured = false
+  /// Called with each connection of a client before anything is sent over it.
+  package var greet: ((Connection) -> Void)?
   /// The addresses from before a restart, as an answer. Some may be those of members that the node
   /// doesn't know yet.
   package var remembered: [UInt8] = []
@@ -70,7 +74,7 @@ package final class MemberConnections {
     self.context = context
     self.connections = connections
     self.loop = loop
-    purposes = identity == nil ? [.client] : [.votes, .bulk]
+    purposes = identity == nil ? [.client] : [.votes, .bulk, .calls]
     book = AddressBook(network: context.chain, members: members.map(\.key))
   }
 
@@ -157,7 +161,7 @@ package final class MemberConnections {
     allowances = [:]
     book.admit(next.map(\.key))
     _ = book.receive(remembered)
-    for (route, connection) in open where route.purpose != .bulk && lacksAddresses {
+    for (route, connection) in open where route.purpose.isPrimary && lacksAddresses {
       connections.send(book.question, over: connection)
     }
     dial()
@@ -186,13 +190,20 @@ package final class MemberConnections {
   }
 
   private var lacksAddresses: Bool {
-    keys.members.contains { $0.id != identity && addresses(of: $0.id).isEmpty }
+    wanted.contains { addresses(of: $0).isEmpty }
+  }
+
+  /// The members to which this side needs a connection.
+  private var wanted: [ReplicaID] {
+    keys.members.map(\.id).filter {
+      $0 != identity && (!keepsToConfigured || configured[$0] != nil)
+    }
   }
 
   /// Asks one member after the other, each second while any is missing.
   private func askForAddresses(round: Int) {
-    let others = keys.members.filter { $0.id != identity }
-    let reached = others.compactMap { open[Route(replica: $0.id, purpose: purposes[0])] }
+    let others = wanted
+    let reached = others.compactMap { open[Route(replica: $0, purpose: purposes[0])] }
     let asks = AddressBook<Address>.asks(inRound: round, isAnyMissing: reached.count < others.count)
     if asks, !reached.isEmpty {
       connections.send(book.question, over: reached[round % reached.count])
@@ -224,7 +235,7 @@ package final class MemberConnections {
     guard deliver != nil, !follows || isMember else { return }
     // The only addresses may be those of members that this side doesn't know yet.
     let guides = open.isEmpty ? Array(configured.keys) : []
-    for id in keys.members.map(\.id) + guides where id != identity {
+    for id in wanted + guides where id != identity {
       for route in purposes.map({ Route(replica: id, purpose: $0) })
       where open[route] == nil && dialers[route] == nil && !addresses(of: id).isEmpty {
         dialers[route] = dialer(for: route)
@@ -252,7 +263,7 @@ package final class MemberConnections {
       if case .closed(.otherNetwork) = event { foundOtherNetwork?(id) }
       handle(connection, event, dialled: id)
     } unreachable: { [unowned self] address, reason in
-      if purpose != .bulk { deliver?(.unreachable(id, at: address, reason: reason.description)) }
+      if purpose.isPrimary { deliver?(.unreachable(id, at: address, reason: reason.description)) }
     }
   }
 
@@ -301,7 +312,7 @@ package final class MemberConnections {
       guard open[route] === connection else { return }
       open[route] = nil
       guard route.rank == .regular else { return }
-      if purpose != .bulk {
+      if purpose.isPrimary {
         deliver?(.disconnected(id, reason: reason.description))
         makeUpForLoss(of: id, reason)
       }
@@ -310,9 +321,11 @@ package final class MemberConnections {
   }
 
   private func makeUpForLoss(of replica: ReplicaID, _ reason: ConnectionFailure) {
-    // The connection for bulk data has probably vanished too, but is too idle to notice it.
-    if reason == .replaced, let bulk = open[Route(replica: replica, purpose: .bulk)] {
-      connections.close(bulk, reason)
+    // The other connections have probably vanished too, but are too idle to notice it.
+    for purpose in purposes where reason == .replaced && !purpose.isPrimary {
+      if let other = open[Route(replica: replica, purpose: purpose)] {
+        connections.close(other, reason)
+      }
     }
     // In a rolling restart, the member that was down before is back now, and needed for a quorum.
     guard hurries.take(at: SystemClock.uptime) else { return }
@@ -334,13 +347,15 @@ package final class MemberConnections {
       return connections.close(connection, duplicate)
     }
     open[route] = connection
+    greet?(connection)
     for rank in Rank.allCases where rank != .regular {
       let fallback = open[Route(replica: route.replica, purpose: route.purpose, rank: rank)]
       if let fallback { connections.close(fallback, duplicate) }
     }
     if let earlier { connections.close(earlier, duplicate) }
     if connection !== own { dialers.removeValue(forKey: route)?.stop() }
-    guard route.purpose != .bulk else { return }
+    if route.purpose == .calls { deliver?(.acceptsCalls(route.replica)) }
+    guard route.purpose.isPrimary else { return }
     if identity != nil || lacksAddresses { connections.send(book.question, over: connection) }
     if identity != nil { stopDiallingOthers() }
     if earlier == nil { deliver?(.connected(route.replica)) }
@@ -363,7 +378,7 @@ package final class MemberConnections {
     loop.after(Self.fallbackTime) { [weak self] in
       guard let self, open[route] === connection else { return }
       connections.close(connection, failure)
-      guard route.purpose != .bulk else { return }
+      guard route.purpose.isPrimary else { return }
       deliver?(.disconnected(route.replica, reason: failure.description))
     }
   }

@@ -180,6 +180,15 @@ package final class Channel {
     return max(0, Int(BIO_read(outgoing, buffer.baseAddress, Int32(buffer.count))))
   }
 
+  /// Bytes that only the two ends of this session know (RFC 8446 §7.5). Nil before the handshake has
+  /// ended.
+  package var binding: [UInt8]? {
+    let label = "EXPORTER-witan-hello"
+    var bytes = [UInt8](repeating: 0, count: 32)
+    let result = SSL_export_keying_material(session, &bytes, 32, label, label.utf8.count, nil, 0, 0)
+    return result == 1 ? bytes : nil
+  }
+
   /// Tells the other side that no more frames follow.
   func close() { if isOpen { SSL_shutdown(session) } }
 

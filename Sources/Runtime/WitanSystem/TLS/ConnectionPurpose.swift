@@ -6,9 +6,15 @@ import Witan
 package enum ConnectionPurpose: String, CaseIterable, Sendable {
   case votes
   case bulk
+  /// The calls that members forward for their clients, and the responses. They have their own queue,
+  /// so that they can't displace blocks or pages.
+  case calls
   case client
   /// From a follower to one of its sources.
   case feed
+
+  /// Whether this is the connection by which two parties count as connected.
+  var isPrimary: Bool { self != .bulk && self != .calls }
 
   /// The bytes that may wait to be sent, unless ``FrameLimits`` are given.
   package var queueLimit: Int {
@@ -16,7 +22,7 @@ package enum ConnectionPurpose: String, CaseIterable, Sendable {
     case .votes: 8 << 20
     case .feed: 512 << 10
     case .bulk: 64 << 20
-    case .client: 4 << 20
+    case .calls, .client: 4 << 20
     }
   }
 

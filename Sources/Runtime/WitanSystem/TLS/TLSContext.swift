@@ -6,7 +6,7 @@ import WitanText
 package final class TLSContext: @unchecked Sendable {
   // Unchecked: OpenSSL allows several threads to use a context that no longer changes.
   let pointer: OpaquePointer
-  let chain: Digest
+  package let chain: Digest
 
   /// `SSL_OP_NO_TX_CERTIFICATE_COMPRESSION` and `SSL_OP_NO_RX_CERTIFICATE_COMPRESSION` of OpenSSL
   /// 3.2. They are numbers here, because a program built with older headers may run with that library.

@@ -3,7 +3,8 @@ import WitanDraw
 import WitanSimulation
 
 extension ScenarioDraft {
-  /// The reference consortium, in which a second member lies or restarts.
+  /// The reference consortium, in which a second member lies or restarts. Some have a hostile user
+  /// inside an organisation.
   mutating func drawConsortium(_ draw: inout Draw) {
     // A scenario lasts only a few turns, so the two members are often among the first leaders.
     let order = draw.shuffled(0..<(draw.chance(0.6) ? 3 : 7))
@@ -17,13 +18,22 @@ extension ScenarioDraft {
     }
     drawApplication(&draw)
     drawCustomAdversaries(&draw)
-    guard isCustom else { return }
+    guard isCustom else { return drawHostileUser(&draw) }
     // A user's application has its own claims, and needs checkpoints within its short run.
     scenario.judge = .none
     scenario.checkpoint = 4
     scenario.window = 8
     scenario.blocks = 8
     scenario.eventLimit = nil
+  }
+
+  /// Floods are slow to simulate, so this one is short.
+  private mutating func drawHostileUser(_ draw: inout Draw) {
+    guard scenario.application.isStore, draw.chance(0.3) else { return }
+    let flood = Fault.Effect.flood(
+      draw.pick(Flood.allCases) ?? .smallWrites, through: draw.pick(scenario.through))
+    let begins = Micros.milliseconds(draw.integer(in: 0...5_000))
+    scenario.faults.append(Fault(flood, from: begins, until: begins + .milliseconds(200)))
   }
 
   /// Half of the restarts follow a power failure in the middle of a step.

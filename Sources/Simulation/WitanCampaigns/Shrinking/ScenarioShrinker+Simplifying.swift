@@ -175,6 +175,7 @@ extension ScenarioShrinker {
         candidates.append(scenario.with(\.weights[index], smaller))
       }
     }
+    if !scenario.through.isEmpty { candidates.append(scenario.with(\.through, [])) }
     for smaller in [2, scenario.clients / 2] where smaller >= 1 && smaller < scenario.clients {
       candidates.append(scenario.with(\.clients, smaller))
     }
@@ -272,6 +273,8 @@ extension Fault.Effect {
       guard let nodes = changed(nodes) else { return nil }
       guard let senders else { return .lose(kinds, at: nodes, view: view) }
       return changed(senders).map { .lose(kinds, at: nodes, from: $0, view: view) }
+    case .flood(let flood, let member?):
+      return changed([member]).map { .flood(flood, through: Array($0).first) }
     case .restartClients, .flood, .reconfigure, .set, .cancel, .ballots, .restrict: return self
     }
   }

@@ -38,11 +38,15 @@ package struct Clients: RandomAccessCollection, Sendable {
   /// send window, which limits their bytes in flight.
   private let addresses: [Int]
   private var windows: [Int: SendWindow<Int>] = [:]
+  /// The node that forwards for each address, unless its clients call the members directly.
+  var choices: [Int: NodeChoice<Int>]
 
   init(
     _ signers: [Signer], of application: ApplicationSettings, genesis: Genesis,
-    scheme: SignatureScheme, firstNumber: UInt64, firstTime: Micros, addresses: [Int]
+    scheme: SignatureScheme, firstNumber: UInt64, firstTime: Micros, addresses: [Int],
+    choices: [Int: NodeChoice<Int>]
   ) {
+    self.choices = choices
     self.addresses = addresses
     self.firstTime = firstTime
     self.application = application
@@ -96,6 +100,7 @@ package struct Clients: RandomAccessCollection, Sendable {
       fabric.emit(.clients, fabric.names.count + client, .called(call, tag: tag))
     }
     let address = addresses[client]
+    if case .disconnected(let node) = event { choices[address]?.leave(node) }
     windows[address, default: SendWindow()].prepare(&all[client].engine, of: client)
     pass(event, to: client, on: &fabric)
     while let next = windows[address]?.next() {
@@ -140,7 +145,27 @@ package struct Clients: RandomAccessCollection, Sendable {
     case .answer(let answer):
       fabric.emit(.messages, node, .gotAnswer(answer, from: sender))
       handle(.answer(answer), at: client, on: &fabric)
-    case .message, .frame, .request, .query: break
+    case .tunnelled(.forwarded(let frame, let member)):
+      let before = all[client].engine.waitingSince
+      receive(forwarded: frame, of: Int(member.rawValue), at: client, on: &fabric)
+      guard all[client].engine.waitingSince != before else { return }
+      choices[addresses[client]]?.recordProgress(of: client, through: fabric.names[sender])
+    case .message, .frame, .request, .query, .tunnelled: break
+    }
+  }
+
+  /// No connection vouches for a forwarded response, so the client checks its signature.
+  private mutating func receive(
+    forwarded frame: [UInt8], of member: Int, at client: Int, on fabric: inout Fabric
+  ) {
+    let node = fabric.names.count + client
+    if let reply = try? Reply(decoding: frame) {
+      fabric.emit(.messages, node, .gotReply(reply, from: member))
+      forgeReceipts(with: reply, of: client, on: &fabric)
+      handle(.reply(reply), at: client, on: &fabric)
+    } else if let answer = try? Answer(decoding: frame) {
+      fabric.emit(.messages, node, .gotAnswer(answer, from: member))
+      handle(.answer(answer), at: client, on: &fabric)
     }
   }
 
@@ -170,15 +195,27 @@ package struct Clients: RandomAccessCollection, Sendable {
     }
   }
 
-  private func send(_ call: Call, from node: Int, to machines: [Int], on fabric: inout Fabric) {
+  private mutating func send(
+    _ call: Call, from node: Int, to machines: [Int], on fabric: inout Fabric
+  ) {
     guard !machines.isEmpty else { return }
+    let content: Packet.Content
     switch call {
     case .request(let request):
       fabric.emit(.clients, node, .asked(request))
-      fabric.post(.request(request), from: node, to: machines, at: fabric.now)
+      content = .request(request)
     case .query(let query):
       fabric.emit(.messages, node, .queried(query))
-      fabric.post(.query(query), from: node, to: machines, at: fabric.now)
+      content = .query(query)
+    }
+    let client = node - fabric.names.count
+    guard
+      let forwarder = choices[addresses[client]]?.node(
+        for: client, waitingSince: all[client].engine.waitingSince, at: fabric.now)
+    else { return fabric.post(content, from: node, to: machines, at: fabric.now) }
+    let receivers = machines.map { fabric.names[$0] }
+    for machine in fabric.homes(of: forwarder) {
+      fabric.post(.forward(call.encoded, to: receivers, .organisation), from: node, to: machine)
     }
   }
 

@@ -23,12 +23,21 @@ struct Stranger: Sendable {
   private var sent = 0
 
   /// Sends one frame on each connection of a flood, and schedules the next round. `number` is the
-  /// flood's index in the plan of faults.
+  /// flood's index in the plan of faults. With a `member`, the flood comes from inside its
+  /// organisation, and that member forwards it.
   mutating func send(
-    _ flood: Flood, number: UInt32, to machines: inout Machines, in environment: inout Environment
+    _ flood: Flood, through member: Int?, number: UInt32, to machines: inout Machines,
+    in environment: inout Environment
   ) {
     for connection in Self.connections(ofFlood: number) {
       let frame = nextFrame(of: flood, to: machines, in: &environment)
+      if let member {
+        guard machines[member].state == .running else { break }
+        machines[member].forward(
+          frame, to: environment.fabric.names, in: .organisation, of: Self.address,
+          on: &environment.fabric)
+        continue
+      }
       for index in machines.indices
       where machines[index].state == .running && machines[index].isHonest {
         machines[index].queue(

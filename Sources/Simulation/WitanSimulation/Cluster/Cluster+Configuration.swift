@@ -42,6 +42,10 @@ extension Cluster {
     package var unitTimes: [Micros] = []
     /// The sizes of the groups of clients that share one address: see ``Scenario/gateways``.
     package var gateways: [Int] = []
+    /// The member through which each of those groups calls: see ``Scenario/through``.
+    package var through: [Int] = []
+    /// Whether those clients turn to other members when their own fails them.
+    package var clientsChangeNodes = true
     package var solverTime: Distribution?
     /// How many times as long each replica's solver needs: see ``Scenario/solverSlowness``.
     package var solverSlowness: [Int] = []
@@ -125,6 +129,23 @@ extension Cluster {
       var addresses: [Int] = []
       for size in gateways { addresses += repeatElement(addresses.count, count: size) }
       return (0..<clients).map { $0 < addresses.count ? addresses[$0] : $0 }
+    }
+
+    /// For each client, the member of its organisation, if it calls through one.
+    var ownMachines: [Int?] {
+      let members = zip(gateways, through).flatMap { repeatElement($1, count: $0) }
+      return (0..<clients).map { $0 < members.count ? members[$0] : nil }
+    }
+
+    /// The nodes that the clients at each address call through: their own, and then all others.
+    var nodeChoices: [Int: NodeChoice<Int>] {
+      var choices: [Int: NodeChoice<Int>] = [:]
+      for case (let address, let own?) in zip(addresses, ownMachines) {
+        let count = replicas + reserve
+        choices[address] = NodeChoice(
+          (0..<(clientsChangeNodes ? count : 1)).map { ReplicaID(UInt32((own + $0) % count)) })
+      }
+      return choices
     }
 
     /// The time that a replica needs to execute one unit of a block's cost.

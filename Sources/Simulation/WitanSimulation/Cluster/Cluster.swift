@@ -66,7 +66,8 @@ package struct Cluster: Sendable {
     clients = Clients(
       callers, of: application.settings, genesis: genesis, scheme: scheme,
       firstNumber: configuration.successor == nil ? 1 : 1 << 62,
-      firstTime: configuration.origin.time, addresses: configuration.addresses)
+      firstTime: configuration.origin.time, addresses: configuration.addresses,
+      choices: configuration.nodeChoices)
     faultPlan = FaultPlan(draw: draw)
     environment = Environment(
       configuration: configuration, genesis: genesis, scheme: scheme,
@@ -169,6 +170,9 @@ package struct Cluster: Sendable {
     let hostile = HostileClient(behaviour: behaviour, signer: clients[client].signer)
     clients.begin(.behaviour(hostile), at: client, on: &environment.fabric)
   }
+
+  /// Lets all clients call the members directly from now on.
+  mutating func connectClientsDirectly() { clients.choices = [:] }
 
   mutating func restartClients() {
     clients.restart(from: trustedCheckpoint(), on: &environment.fabric)
@@ -348,6 +352,7 @@ package struct Cluster: Sendable {
     case .frames: machines[node].takeFrames(event, in: &environment)
     case .task: machines[node].endTask(event, in: &environment)
     case .timer: machines[node].wake(event, in: &environment)
+    case .tunnelTimer: machines[node].wakeTunnel(event, on: &environment.fabric)
     case .adversary where !machines[node].postpones(event):
       machines[node].intercept { $0.wake(at: &$1, in: &environment) }
     case .restart where !machines[node].postpones(event): restart(machine: node)
@@ -413,9 +418,9 @@ package struct Cluster: Sendable {
 
   private mutating func continueFlood(_ number: UInt32) {
     let fault = faultPlan.parts[Int(number)]
-    guard case .flood(let flood) = fault.effect else { return }
+    guard case .flood(let flood, let member) = fault.effect else { return }
     if !faultPlan.isFrozen, now < fault.ends ?? fault.begins + Stranger.longestFlood {
-      stranger.send(flood, number: number, to: &machines, in: &environment)
+      stranger.send(flood, through: member, number: number, to: &machines, in: &environment)
     } else {
       stranger.endFlood(number, at: &machines, on: &environment.fabric)
     }

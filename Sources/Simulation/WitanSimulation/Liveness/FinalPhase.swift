@@ -54,6 +54,8 @@ struct FinalPhase {
       milestones = run.milestones.take()
       swap(&checkers, &run.oracle.others)
       silenceByzantineMembers()
+      // The limits below count the message delays of a client that calls each member.
+      run.cluster.connectClientsDirectly()
       try demandSpeed()
       try demandIdleness()
       run.expectRecovery()

@@ -153,9 +153,12 @@ extension Machine {
   }
 
   /// Sends a reply or an answer to the clients on these connections. A simulated client's
-  /// connection has the same number as its node; other connections are ignored.
+  /// connection has the same number as its node. Other connections are ignored, unless they are the lanes of members.
   mutating func send(_ content: Packet.Content, over connections: [UInt64], on fabric: inout Fabric)
   {
+    if case let lanes = connections.filter({ Tunnel.owner(of: $0) != nil }), !lanes.isEmpty {
+      respond(with: content, overLanes: lanes, on: &fabric)
+    }
     let receivers = connections.map { Int(clamping: $0) }.filter(fabric.clients.contains)
     fabric.post(content, from: index, to: receivers, at: spend(0, at: fabric.now))
   }

@@ -6,6 +6,12 @@ extension Machine {
   /// A packet has arrived at the running machine.
   @inline(__always)
   mutating func receive(_ packet: UInt32, in environment: inout Environment) {
+    if environment.fabric.packets[packet].isTunnelled,
+      case .tunnelled(let frame) = environment.fabric.packets.content(at: packet)
+    {
+      receive(frame, from: environment.fabric.packets[packet].sender, on: &environment.fabric)
+      return environment.fabric.packets.settle(packet)
+    }
     guard processor.hasCosts, isHonest else { return hand(packet, in: &environment) }
     guard processor.enqueue(packet, from: environment.fabric.packets[packet].sender) else {
       return environment.fabric.drop(packet, at: index)
@@ -48,7 +54,7 @@ extension Machine {
     switch environment.fabric.packets.content(at: packet) {
     case .message(let message): frame = (message.encoded, false)
     case .frame(let bytes): frame = (bytes, true)
-    case .request, .query, .reply, .answer: return open(packet, in: &environment)
+    case .request, .query, .reply, .answer, .tunnelled: return open(packet, in: &environment)
     }
     let sender = environment.fabric.packets[packet].sender
     for bytes in connections.carry(frame.bytes, from: sender, to: index, isDamaged: frame.isDamaged)
@@ -114,7 +120,7 @@ extension Machine {
     switch environment.fabric.packets.content(at: packet) {
     case .message, .frame: source = .replica(environment.fabric.names[sender])
     case .request(let request): environment.fabric.emit(.deliveries, index, .requested(request))
-    case .query, .reply, .answer: break
+    case .query, .reply, .answer, .tunnelled: break
     }
     if environment.fabric.clients.contains(sender) {
       let client = sender - environment.fabric.clients.lowerBound

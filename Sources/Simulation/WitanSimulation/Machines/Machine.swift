@@ -34,6 +34,9 @@ package struct Machine: HostHarness, Sendable {
   var tasks: Tasks
   var timer = HostTimer()
   var clock: LocalClock
+  /// Nil until the machine has a forwarded call, and the time for which its timer is set.
+  var tunnel: Tunnel?
+  var tunnelDue: Micros?
   /// The number of host actions that the machine still performs before it crashes; nil if no crash
   /// is pending.
   var actionsLeft: Int?
@@ -220,6 +223,8 @@ package struct Machine: HostHarness, Sendable {
     disk.losePower(&diskDraw)
     tasks.removeAll()
     timer.cancel()
+    tunnel = nil
+    tunnelDue = nil
     processor.reset(on: &fabric)
     for client in fabric.clients { fabric.breakConnection(between: index, client, at: fabric.now) }
     fabric.emit(.reports, index, .died)

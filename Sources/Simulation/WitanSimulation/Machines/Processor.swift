@@ -132,7 +132,7 @@ struct Processor: Sendable {
     case .frame(let frame):
       signatures = 1
       bytes = frame.count
-    case .query, .reply, .answer: signatures = 1
+    case .query, .reply, .answer, .tunnelled: signatures = 1
     }
     return costs.verify * signatures + costs.hash * UInt64(bytes) / 1_024
   }

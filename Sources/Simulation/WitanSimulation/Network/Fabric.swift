@@ -30,6 +30,8 @@ package struct Fabric: Sendable {
   /// that it has become a member.
   let followers: Range<Int>
   let clients: Range<Int>
+  /// For each client, the machine of its organisation, if it calls through one.
+  let ownMachines: [Int?]
 
   private var seatedFollowers: [Int] = []
   /// The active `lose` faults, each of which drops certain kinds of message.
@@ -46,6 +48,7 @@ package struct Fabric: Sendable {
     self.homes = homes
     followers = configuration.followerIndices
     clients = names.count..<names.count + configuration.clients
+    ownMachines = configuration.ownMachines
     byzantine = ByzantineMachines(twins: NodeSet(twins.flatMap { homes[$0] }))
     network = Network(nodes: clients.upperBound, conditions: configuration.conditions, draw: draw)
     log = ObservationLog(watching: configuration.watch, isDigested: configuration.keepsLog)
@@ -244,7 +247,7 @@ package struct Fabric: Sendable {
       case .frame(let bytes): message = try verifier.verify(frame: bytes, from: sender(of: index))
       case .request(let request): verification = .request(try verifier.verify(request))
       case .query(let query): verification = .query(try verifier.verify(query))
-      case .reply, .answer: throw .unsolicited
+      case .reply, .answer, .tunnelled: throw .unsolicited
       }
     } catch {
       verification = .refused(error)

@@ -13,6 +13,8 @@ enum Packet {
     indirect case query(Query)
     indirect case reply(Reply)
     indirect case answer(Answer)
+    /// A call or a response on its way through a member.
+    indirect case tunnelled(TunnelFrame)
   }
 
   /// The result of verifying a packet, unless it is a valid message between replicas, which
@@ -34,10 +36,13 @@ enum Packet {
     /// The network address that an adversary uses when it poses as a client. If nil, the packet
     /// comes from the sender's own address.
     var address: UInt32?
+    /// The connection of the member's lane in which a call was forwarded.
+    var lane: UInt64?
+    var isTunnelled = false
 
     /// The number of the client connection on which the packet arrives: the sender's node number,
     /// or, if `address` is set, a number beyond those of all nodes.
-    var connection: UInt64 { address.map { 1 << 24 + UInt64($0) } ?? UInt64(sender) }
+    var connection: UInt64 { lane ?? address.map { 1 << 24 + UInt64($0) } ?? UInt64(sender) }
   }
 }
 
@@ -61,7 +66,8 @@ struct PacketStore: Sendable {
   var count: Int { labels.count - free.count }
 
   mutating func add(_ content: consuming Packet.Content, from sender: Int, size: Int) -> UInt32 {
-    let label = Packet.Label(sender: sender, size: size)
+    var label = Packet.Label(sender: sender, size: size)
+    if case .tunnelled = content { label.isTunnelled = true }
     if let index = free.popLast() {
       labels[Int(index)] = label
       contents[Int(index)] = content
@@ -100,6 +106,7 @@ struct PacketStore: Sendable {
       case .query(let query): Call.query(query).encoded
       case .reply(let reply): reply.encoded
       case .answer(let answer): answer.encoded
+      case .tunnelled(let frame): frame.encoded
       }
     frames[Int(index)] = frame
     return frame

@@ -351,7 +351,9 @@ package struct Run: Sendable {
     proposedAt[header.digest] = nil
     forgetOldProposals()
     finalities.append(finality)
-    claims += workload.claimCount(of: execution.requests)
+    if cluster.configuration.judging != .none {
+      claims += workload.claimCount(of: execution.requests)
+    }
     onDecision(
       DecidedBlock(
         block: execution.block, view: progress.view,

@@ -128,10 +128,13 @@ package struct FaultForm: Sendable {
     },
     FaultForm(
       "flood", "small-writes",
-      "a hostile client floods all replicas with this kind of traffic, using a new key for each message"
+      "a hostile client floods all replicas with this kind of traffic, using a new key for each message; add through 1 to have that member forward it"
     ) {
       (words) throws(Diagnostic) in
-      .flood(try words.value("a kind of flood", as: ValueKind<Flood>.oneOf()))
+      let flood = try words.value("a kind of flood", as: ValueKind<Flood>.oneOf())
+      guard words.take("through") else { return .flood(flood) }
+      return .flood(
+        flood, through: try words.value("a replica", as: ValueKind<Int>.integer(0...100_000)))
     },
     FaultForm(
       "reconfigure", "0 1 2* 4:2",
@@ -241,7 +244,8 @@ extension Fault.Effect: CustomStringConvertible {
         + (view.map { " in view \($0)" } ?? "")
     case .restrict(let count): "restrict \(count)"
     case .restartClients: "restart-clients"
-    case .flood(let flood): "flood \(flood.rawValue)"
+    case .flood(let flood, let member):
+      "flood \(flood.rawValue)" + (member.map { " through \($0)" } ?? "")
     case .set(let name, let value): "set \(name) \(value)"
     case .operate(let operation, let nodes): "\(operation.rawValue) \(nodes)"
     case .reconfigure(let seats):

@@ -36,8 +36,9 @@ public struct Fault: Hashable, Sendable {
     case cutClients(NodeSet)
     /// Restarts all clients. They keep only their keys.
     case restartClients
-    /// A sender that isn't one of the clients floods all machines with this kind of traffic.
-    case flood(Flood)
+    /// A sender that isn't one of the clients floods all machines with this kind of traffic. It may
+    /// be a user inside an organisation, whose member forwards the traffic.
+    case flood(Flood, through: Int? = nil)
     /// Asks for a new set of members. If the network has epochs of a fixed length, this is a
     /// command to the application. Otherwise the administrators or members approve the change.
     case reconfigure([Seat])
@@ -145,7 +146,8 @@ extension Fault.Effect {
       .cutClients(let nodes):
       nodes
     case .lose(_, let nodes, let senders, _): NodeSet(Array(nodes) + (senders ?? []))
-    case .restartClients, .flood, .set, .cancel, .ballots, .restrict: []
+    case .flood(_, let member): NodeSet(member.map { [$0] } ?? [])
+    case .restartClients, .set, .cancel, .ballots, .restrict: []
     case .reconfigure(let seats): NodeSet(seats.map(\.machine))
     }
   }

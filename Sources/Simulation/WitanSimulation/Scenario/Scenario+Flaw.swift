@@ -16,6 +16,11 @@ extension Scenario {
         ["gateways", "clients"], "the gateways have \(users) users, but clients is \(clients)",
         remedy: "set clients to at least \(users)")
     }
+    if through.count > gateways.count || through.contains(where: { $0 >= replicas }) {
+      return Diagnostic(
+        ["through", "gateways"], "through doesn't match the gateways and replicas",
+        remedy: "give at most one member from 0 to \(replicas - 1) for each gateway")
+    }
     if judge == .real && application.isStore || judge != .none && !application.isBuiltIn {
       return Diagnostic(
         ["judge", "application"], "the \(application.name) application has no claims",

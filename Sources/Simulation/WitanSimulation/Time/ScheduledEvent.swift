@@ -9,6 +9,8 @@ struct ScheduledEvent: Equatable, Sendable {
     case receipt
     /// A machine's timer fires. The number identifies the timer.
     case timer
+    /// The timer of a machine's tunnel fires.
+    case tunnelTimer
     /// A client's timer fires.
     case clientTimer
     /// A client notices that a connection broke. The number is the machine at the other end.

@@ -36,6 +36,17 @@ uint64_t witan_origin(const void *address) {
   return halves[0] ? halves[0] : halves[1];
 }
 
+void witan_ip_bytes(const void *address, uint8_t *bytes) {
+  struct sockaddr_in head = head_of(address);
+  if (head.sin_family != AF_INET) {
+    memcpy(bytes, &((const struct sockaddr_in6 *)address)->sin6_addr, 16);
+    return;
+  }
+  memset(bytes, 0, 10);
+  memset(bytes + 10, 0xFF, 2);
+  memcpy(bytes + 12, &head.sin_addr, 4);
+}
+
 static void set_option(int socket, int level, int name, int value) { setsockopt(socket, level, name, &value, sizeof value); }
 
 static int abandon(int socket) {

@@ -11,6 +11,13 @@ extension Format {
     Format(Request.self, examples: Example.blocks[0].requests),
     Format(Query.self, examples: [Example.query]),
     Format(Call.self, examples: [.request(Example.blocks[0].requests[0]), .query(Example.query)]),
+    Format(
+      TunnelFrame.self,
+      examples: [
+        .hello(PublicKey(), Signature()), .forward([1], to: [0, 2], .gateway),
+        .call([1], .organisation),
+        .response(CallResponse(Example.answer), .gateway), .forwarded([1], from: 2), .refused,
+      ]),
     Format(Reply.self, examples: Example.replies),
     Format(Sealed<AnswerBody>.self, named: "Answer", examples: [Example.answer]),
     Format(Block.self, examples: [Example.blocks[0]]),

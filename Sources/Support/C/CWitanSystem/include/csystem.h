@@ -98,6 +98,8 @@ bool witan_is_numeric_host(const char *host);
 /// The bytes of a socket address that identify a machine: an IPv4 address, or the first 64 bits of an IPv6 address, since a
 /// single customer has all addresses below them.
 uint64_t witan_origin(const void *address);
+/// Writes the 16 bytes of a socket address' IP address. An IPv4 address is mapped to IPv6.
+void witan_ip_bytes(const void *address, uint8_t *bytes);
 
 /// These return sockets that never block. `port` receives the one that was bound.
 int witan_listen(witan_address address, uint16_t *port);

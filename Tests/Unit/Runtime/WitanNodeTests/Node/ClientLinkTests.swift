@@ -11,7 +11,8 @@ struct ClientLinkTests {
     let network = try NodeFixture(4)
     try await network.run(besides: [3]) { client, _ in
       _ = try await client.submit([1])
-      let relay = try RequestRelay(genesis: network.genesis, from: nil, peers: network.addresses)
+      let relay = try RequestRelay(
+        genesis: network.genesis, from: nil, over: .direct(network.addresses))
       let probe = Request(
         number: 0, expiry: 0, operations: [[0]], signer: Signer(network.administrator),
         chain: network.genesis.digest)
@@ -28,7 +29,8 @@ struct ClientLinkTests {
   {
     let network = try NodeFixture(2)
     try await network.run { client, nodes in
-      let relay = try RequestRelay(genesis: network.genesis, from: nil, peers: network.addresses)
+      let relay = try RequestRelay(
+        genesis: network.genesis, from: nil, over: .direct(network.addresses))
       let administrator = try ApplicationClient(key: network.administrator, sharing: client)
       #expect(try await administrator.approve(.remove(1)) == .adopted)
       while nodes[0].status.epoch == 0 { try await Task.sleep(for: .milliseconds(20)) }
@@ -57,7 +59,7 @@ struct ClientLinkTests {
     parameters.epochLength = 1_024
     let genesis = try NodeFixture(1, parameters: parameters).genesis
     let first = LightClient(genesis: genesis, timeOfDay: genesis.timestamp)
-    let link = try ClientLink(from: first, among: genesis.members, at: [:]) { _, _ in }
+    let link = try ClientLink(from: first, among: genesis.members, over: .direct([:])) { _, _ in }
     var recent = LightClient(
       genesis: genesis, timeOfDay: genesis.timestamp + .seconds(days * 86_400))
     recent.confirm(at: recent.timeOfDay)

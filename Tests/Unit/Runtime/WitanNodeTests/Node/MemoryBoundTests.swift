@@ -17,11 +17,11 @@ struct MemoryBoundTests {
       .memoryBound(members: members, parameters: parameters)
   }
 
-  @Test func `a node of four needs at most 700 MiB by default, and the guide lists each part`()
+  @Test func `a node of four needs at most 800 MiB by default, and the guide lists each part`()
     throws
   {
     let bound = try bound()
-    #expect(bound.bytes <= 700 << 20)
+    #expect(bound.bytes <= 800 << 20)
     let guide = try String(contentsOf: Self.guide, encoding: .utf8)
     for (name, bytes) in bound.parts {
       #expect(guide.contains("| \(name) | \(((bytes - 1) >> 20) + 1) |"))
@@ -30,7 +30,7 @@ struct MemoryBoundTests {
 
   @Test func `the bound follows the members and the parameters`() throws {
     let usual = try bound().bytes
-    #expect((try bound(members: 5).bytes - usual) >> 20 == 19)
+    #expect((try bound(members: 5).bytes - usual) >> 20 == 25)
     #expect(try bound { $0.window *= 2 }.bytes > usual + (128 << 20))
     #expect(try bound { $0.blockBudget *= 2 }.bytes > usual)
   }

@@ -360,7 +360,7 @@ struct NodeTests {
     var transport = Tampering(inner: try network.configuration(of: 0).makeTransport())
     let padding = Array("{\"padding\":\(Array(0..<values)),".utf8)
     transport.sent = { frame in
-      guard NodeQuestion.isQuestion(frame.bytes) else { return [frame] }
+      guard Call.isQuestion(frame.bytes) else { return [frame] }
       return [OutgoingFrame(padding + frame.bytes.dropFirst(), to: frame.receiver)]
     }
     try await network.run(adjusting: { $0.transport = transport }) { client, _ in

@@ -1,4 +1,5 @@
 import CWitanSystem
+import CWitanTLS
 import Foundation
 import Testing
 import Witan
@@ -52,12 +53,35 @@ private final class Stranger {
     }
   }
 
-  /// Finishes the handshake, and sends a frame without its last byte.
-  func sendIncompleteFrame(bytes: Int) async throws {
+  var isClosed: Bool { (try? read()) != true }
+
+  func shakeHands() async throws {
     while !channel.isOpen, try read() {
       try await write(takeOutput()[...])
       try await Task.sleep(for: .milliseconds(1))
     }
+    try await write(takeOutput()[...])
+  }
+
+  /// Makes a handshake in which it offers no protocol. Returns whether that has succeeded.
+  func shakeHandsWithoutProtocol() async throws -> Bool {
+    _ = takeOutput()
+    SSL_clear(channel.session)
+    SSL_set_alpn_protos(channel.session, nil, 0)
+    SSL_set_connect_state(channel.session)
+    SSL_do_handshake(channel.session)
+    try await shakeHands()
+    return channel.isOpen
+  }
+
+  func sendEmptyFrames(_ count: Int) async throws {
+    for _ in 0..<count { _ = channel.send([]) }
+    try await write(takeOutput()[...])
+  }
+
+  /// Finishes the handshake, and sends a frame without its last byte.
+  func sendIncompleteFrame(bytes: Int) async throws {
+    try await shakeHands()
     _ = channel.send(Array(repeating: 1, count: bytes))
     try await write(takeOutput().dropLast())
   }
@@ -82,5 +106,47 @@ private final class Stranger {
       #expect(try await client.submit([2]).reply == [1, 2])
       withExtendedLifetime(strangers) {}
     }
+  }
+
+  enum Misuse: CaseIterable { case silence, noProtocol, emptyFrames }
+
+  /// Each attempt that the test's own slowness has spoiled is repeated.
+  @Test(arguments: Misuse.allCases)
+  func `a connection is closed for its misuse, and a client is still served`(misuse: Misuse)
+    async throws
+  {
+    let network = try NodeFixture(1)
+    try await network.run { client, _ in
+      try await client.submit([1])
+      while try await !isClosed(for: misuse, by: network) {}
+      #expect(try await client.submit([2]).reply == [1, 2])
+    }
+  }
+
+  private func isClosed(for misuse: Misuse, by network: NodeFixture) async throws -> Bool {
+    let began = SystemClock.uptime
+    var strangers = [try Stranger(to: network)]
+    switch misuse {
+    case .silence:
+      // An address may begin only so many handshakes at once, and then a few more each second.
+      for count in [GuestLimits.handshakes + 16, 16] {
+        strangers += try (0..<count).map { _ in try Stranger(to: network) }
+        try await Task.sleep(for: .milliseconds(500))
+      }
+    case .noProtocol: guard try await strangers[0].shakeHandsWithoutProtocol() else { return false }
+    case .emptyFrames:
+      strangers += try (0..<15).map { _ in try Stranger(to: network) }
+      for stranger in strangers { try await stranger.shakeHands() }
+      for stranger in strangers { try await stranger.sendEmptyFrames(16_000) }
+    }
+    // The time-out of handshakes must not be the reason.
+    repeat {
+      let suspects = misuse == .emptyFrames ? strangers : [strangers[0]]
+      if suspects.contains(where: \.isClosed) {
+        return misuse != .silence || SystemClock.uptime - began < Connections.handshakeTime
+      }
+      try await Task.sleep(for: .milliseconds(20))
+    } while SystemClock.uptime - began < .seconds(10)
+    return false
   }
 }

@@ -1,0 +1,49 @@
+import Testing
+import Witan
+import WitanDraw
+import WitanSimulation
+import WitanTesting
+
+/// The promises of `Documentation/Reference/Admission.md`, "Calls through a member".
+extension LivenessTests {
+  @Test(.cases(2)) func `a hostile user doesn't lock out the others of its organisation`() {
+    property { draw in
+      var scenario = Scenario()
+      scenario.seed = 1 + draw.choice(upTo: 999_999)
+      scenario.quality.latency = .uniform(low: 1_000, high: draw.pick([150_000, 5_000]) ?? 5_000)
+      // A request of the flood takes about a fifth of a second, and a thousand arrive in a second.
+      scenario.unitTimes = [.milliseconds(2)]
+      let member = draw.integer(in: 0...3) as Int
+      scenario.through = [member]
+      let flood = draw.pick([Flood.scatteredWrites, .forgeries]) ?? .scatteredWrites
+      scenario.faults = [
+        Fault(.flood(flood, through: member), from: .seconds(1), until: .seconds(25))
+      ]
+      draw.record("\(scenario)")
+      var user = Caller(keys: 2)
+      user.staysWithItsMember = true
+      let calls = try [user, .writer].run(in: scenario, for: .seconds(25))
+      #expect(calls.joined().compactMap(\.failure) == [])
+      #expect(calls[0].allSatisfy { $0.time < .seconds(20) })
+      #expect(calls[1].allSatisfy { $0.time < .seconds(5) })
+    }
+  }
+
+  @Test(.cases(4)) func `a client leaves a node that fails it, and doesn't return with each call`()
+  {
+    property { draw in
+      var scenario = Scenario()
+      scenario.seed = 1 + draw.choice(upTo: 999_999)
+      scenario.through = [3]
+      switch draw.integer(in: 0...2) as Int {
+      case 0: scenario.adversaries = [AdversaryRole("withheld-answers", machines: [3])]
+      case 1: scenario.faults = [Fault(.partition([[0, 1, 2], [3]]), from: .seconds(1))]
+      default: scenario.faults = [Fault(.crash([3]), from: .seconds(1))]
+      }
+      draw.record("\(scenario)")
+      let calls = try [Caller(keys: 4)].run(in: scenario, for: .seconds(6))[0]
+      #expect(calls.allSatisfy { $0.failure == nil && $0.time < .seconds(5) })
+      #expect(calls.count { $0.time > .seconds(1) } <= 4 && calls.count > 20)
+    }
+  }
+}
