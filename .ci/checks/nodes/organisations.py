@@ -3,6 +3,7 @@ import contextlib
 import fcntl
 import heapq
 import os
+import random
 import re
 import select
 import shutil
@@ -39,11 +40,14 @@ def isolate():
 
 
 class Internet:
-    """Carries packets between the sites 10.0.N.0/24, late, unless `is_cut` holds for their numbers."""
+    """Carries packets between the sites 10.0.N.0/24, late, unless `is_cut` holds for their numbers.
+
+    It can also lose a share of them, keep clients from leaving their site, and accept no connections for the sites behind a NAT."""
 
     def __init__(self, folder, program, start_command, round_trip):
         self.folder, self.round_trip = folder, round_trip
         self.is_cut = lambda sender, receiver: False
+        self.loss, self.blocks_clients, self.behind_nat = 0, False, set()
         self.devices = []
         # The sites whose link sends only this many bytes a second. Its queue has no limit.
         self.bandwidth = {}
@@ -69,7 +73,11 @@ class Internet:
                 packet = os.read(device, 1 << 16)
                 version, sender, receiver = packet[0] >> 4, self.devices.index(device), packet[18]
                 ends = frozenset([(sender, packet[20:22]), (receiver, packet[22:24])])
-                if version != 4 or receiver >= len(self.devices) or self.is_cut(sender, receiver) or ends in self.forgotten:
+                if version != 4 or len(packet) < 40 or receiver >= len(self.devices) or self.is_cut(sender, receiver) or ends in self.forgotten:
+                    continue
+                opens = packet[33] & 0x12 == 0x02
+                # The name of the protocol is readable in a TLS handshake.
+                if random.random() < self.loss or opens and receiver in self.behind_nat or self.blocks_clients and b"witan/1 client" in packet:
                     continue
                 self.connections.add(ends)
                 busy[sender] = max(time.monotonic(), busy.get(sender, 0)) + len(packet) / self.bandwidth.get(sender, 1e12)

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """Seven organisations follow the runbook, 250 ms apart, through the incidents that it is for. One tries to cheat, and one stays down.
+The links lose 1 % of their packets, one member is behind a NAT, and firewalls let each client reach only its own node.
 After each step, the network must be healthy and have all earlier writes. Needs root.
 
 usage: .ci/checks/nodes/runbook.py WITAN store|ledger [STEP…]
@@ -31,6 +32,7 @@ METRICS = "curl --silent http://127.0.0.1:8600/metrics | grep '^witan_alert'"
 
 internet = Internet(Path(tempfile.mkdtemp(prefix="witan-")), program, re.search("ExecStart=/usr/local/bin/(.*)", (TOP / ".ci/deploy/witan.service").read_text())[1], round_trip=0.25)
 r0, r1, r2, hostile, r4, r5, absent, newcomer = (Organisation(internet) for _ in range(8))
+internet.loss, internet.blocks_clients, internet.behind_nat = 0.01, True, {r5.number}
 honest = [r0, r1, r2, r4, r5]
 members = [*honest, hostile]
 founders = [r0, r1, r2, hostile, r4, r5, absent]
@@ -200,11 +202,33 @@ def partitions():
     write()
     # An outsider still reaches all members, but none of them reaches another.
     internet.is_cut = lambda *sites: newcomer.number not in sites
+    internet.blocks_clients = False
     r0.send("genesis", [newcomer])
     peers = ",".join(f"{member.number}={member.address}" for member in members)
     newcomer.wait_for(f"witan client --genesis genesis --peers {peers} status", "(?s)no quorum.*cut off")
     r0.wait_for(METRICS, alert("no_quorum"))
-    internet.is_cut = lambda *sites: False
+    internet.is_cut, internet.blocks_clients = lambda *sites: False, True
+
+
+def door():
+    """The member behind the NAT is killed, and loses its connections, while programs call through its door."""
+    if application != "store":
+        return
+    shutil.copy(Path(__file__).parent / "door_calls.py", internet.programs)
+    r5.run("mkdir door; witan keygen --out door/app.key; (umask 077; openssl rand -hex 32 >door/app.token)\n"
+           "echo 'door door' >>config; systemctl restart witan")
+    with ThreadPoolExecutor() as pool:
+        calls = pool.submit(r5.run, "door_calls.py $(cat door/app.token)")
+        for _ in range(3):
+            time.sleep(8)
+            internet.forget(r5.number)
+            time.sleep(8)
+            r5.run("kill -9 $(cat pid); systemctl restart witan")
+        time.sleep(8)
+        r5.run("touch enough")
+        counts = json.loads(calls.result())
+    print(f"       {counts}")
+    assert all(counts.get(outcome) for outcome in ["executed", "unknown", "broken", "hung up"]), counts
 
 
 def moves():
@@ -332,7 +356,7 @@ def forged_successor():
     each(members, "systemctl start witan")
 
 
-STEPS = [routine, approvals, blind_approval, silly_parameters, wrong_clocks, partitions, new_key, lost_disk, missing_files, lost_pages,
+STEPS = [routine, approvals, blind_approval, silly_parameters, wrong_clocks, partitions, door, new_key, lost_disk, missing_files, lost_pages,
          forged_successor, lost_quorum, older_copies, moves, new_member]
 if unknown := set(chosen) - {step.__name__ for step in STEPS}:
     sys.exit(f"runbook: {', '.join(unknown)} isn't one of the steps {', '.join(step.__name__ for step in STEPS)}")
