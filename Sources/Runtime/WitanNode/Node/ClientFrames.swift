@@ -89,8 +89,19 @@ struct ClientFrames {
     }
   }
 
+  /// The host's next action. Before it says that there is none, the host gets the tunnel's frames.
+  ///
+  /// Keep this loop out of `ReplicaLoop`. There, an optimised build merges its two accesses to the
+  /// host, and then traps on an overlapping access.
+  mutating func nextAction(of host: inout Host) -> HostAction? {
+    repeat {
+      if let action = host.next() { return action }
+    } while advance(&host)
+    return nil
+  }
+
   /// Performs the tunnel's actions. Returns whether the host has got a frame.
-  mutating func advance(_ host: inout Host) -> Bool {
+  private mutating func advance(_ host: inout Host) -> Bool {
     if let due = tunnel.timerDue, due <= SystemClock.uptime {
       tunnel.sendReadyCalls(at: SystemClock.uptime)
     }
