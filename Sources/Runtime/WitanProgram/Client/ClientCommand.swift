@@ -103,7 +103,7 @@ package enum ClientCommand {
     let health = NetworkHealth(of: client.members, statuses: statuses)
     output.line(
       statuses.isEmpty
-        ? "No member answers: all are down, or --genesis or --peers is wrong."
+        ? "No member answers: they or the node of --through are down, or an option is wrong."
         : "The network \(health.headline).")
     output.show(
       replicas.map { id in

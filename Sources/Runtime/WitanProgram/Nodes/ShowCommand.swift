@@ -21,7 +21,7 @@ enum ShowCommand {
         Example("witan network show --genesis net/genesis", "prints a genesis, before you join it"),
       ]
     ) { own, options, output in
-      if options.cluster == nil, options.peers == nil, !own.waits {
+      if options.cluster == nil, options.peers ?? options.through == nil, !own.waits {
         let genesis = try options.genesisAlone()
         show(
           facts(of: genesis, founding: try? applications.find(for: genesis).founding(of: genesis)),
