@@ -26,6 +26,7 @@ PAGES = {
         **OF_EXAMPLE, r"^(rpc app_.*?) *# fails": r"\1 | grep '\"error\"'", r"^rpc app_[^|\n]*'$": r"\g<0> | grep '\"result\"'",
         "^python3 follow.py.*": r"\g<0> >rows & timeout 30 sh -c 'until grep published rows; do sleep 0.2; done'"}),
     "Embedding": ("", OF_EXAMPLE),
+    "History": ("", {r"^witan client .* (delete colour|size small)": r"\g<0>; sleep 1"}),
     "Ledger": ("", {"^(.*)# exits with 1": r"if \1; then false; fi",
                     "witan node backup": r"sleep 2; \g<0>", "witan cluster --data bad": r"stop; \g<0>"}),
     "Fuzzing": (f"ln -s '{top}/Tests' .; mkdir parts", {

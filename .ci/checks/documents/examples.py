@@ -29,6 +29,9 @@ def checked(line):
     if "report evidence" in line:
         # The nodes that give out evidence have also reported it.
         return f"{{ {line} 2>&1 || true; }} | grep 'already punished'"
+    if "history rehearse" in line:
+        # The store has only one revision.
+        return f"{{ {line} 2>&1 || true; }} | grep 'no revision after'"
     if "prove --without" in line:
         # The proof is meant to fail without the rule.
         return f"{{ {line} || true; }} | grep 'breaks the invariant'"

@@ -55,15 +55,19 @@ extension Preparation {
     Preparation(
       for: "ask net", "witan keygen --out validator --json | jq .publicKey >query.json",
       "witan cluster --data net --application rollup &"),
+    Preparation(for: "history net", "witan cluster --data net --history &"),
     Preparation(
-      for: "net", unless: "cluster ledger rollup slash ask", "witan cluster --data net &"),
+      for: "net", unless: "cluster history ledger rollup slash ask", "witan cluster --data net &"),
     Preparation(for: "dashboard --rpc", "witan cluster --data net &"),
   ]
 
   private static let calls: [Preparation] = [
     Preparation(
-      for: "net data", unless: "ledger", "witan client --cluster net submit colour blue && sleep 1"),
-    Preparation(for: "read colour", "witan client --cluster net submit colour blue"),
+      for: "net data", unless: "history ledger",
+      "witan client --cluster net submit colour blue && sleep 1"),
+    Preparation(for: "history net", "witan client --cluster net submit colour blue && sleep 1"),
+    Preparation(
+      for: "read colour", unless: "history", "witan client --cluster net submit colour blue"),
     Preparation(
       for: "client verify", "witan client --cluster net submit a b --receipt a.receipt",
       "witan client --cluster net prove a --out proof"),

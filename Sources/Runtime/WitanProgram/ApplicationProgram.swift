@@ -1,8 +1,8 @@
 import Witan
 import WitanText
 
-/// An application that is its own program, with the commands `keygen`, `cluster`, `node`, `network`
-/// and `client`.
+/// An application that is its own program, with the commands `keygen`, `cluster`, `node`, `network`,
+/// `client` and `history`.
 ///
 /// Adopt it, and mark the type or the extension with `@main`.
 /// See `Documentation/Build/Applications.md`.

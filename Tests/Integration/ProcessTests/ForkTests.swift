@@ -1,9 +1,9 @@
 import Harness
 import Testing
 import Witan
-import WitanNode
 
 @testable import WitanCommand
+@testable import WitanNode
 @testable import WitanProgram
 @testable import WitanSystem
 
@@ -37,15 +37,28 @@ final class ForkTests {
     let certificate = CommitCertificate(
       epoch: 0, view: view, sequence: 1, digest: block.digest,
       commits: SignatureSet(seats: seats, signatures: signatures))
-    let certified = CertifiedBlock(Decision(certificate: certificate, block: block))
+    let decision = Decision(certificate: certificate, block: block)
+    try HistoryFolder(
+      "\(folder.path)/r\(correct)/history", of: folder.genesis, as: ReplicaID(UInt32(correct))
+    ) { _, _ in }
+    .append([.block(decision)])
+    let certified = CertifiedBlock(decision)
     try TextFile.write(certified.encoded, to: "\(folder.path)/\(correct).block")
     return "\(folder.path)/\(correct).block"
+  }
+
+  /// Returns the output for the certified blocks, and for the two nodes' histories.
+  private func audits(_ blocks: [String], _ options: [String] = []) -> [String] {
+    let histories = [2, 3].map { "\(folder.path)/r\($0)/history" }.joined(separator: ",")
+    return [["client", "audit"] + blocks, ["history", "verify", "--folders", histories]].map {
+      audit($0 + options)
+    }
   }
 
   private func audit(_ arguments: [String]) -> String {
     let output = MemorySink()
     let code = Program.witan.run(
-      ["client", "audit", "--genesis", "\(folder.path)/genesis"] + arguments,
+      arguments + ["--genesis", "\(folder.path)/genesis"],
       in: Environment(output: output, errors: output))
     #expect(code == .safety, "\(output.text)")
     return output.text
@@ -54,13 +67,13 @@ final class ForkTests {
   @Test("Blocks of one view name f + 1 guilty members")
   func oneView() throws {
     let blocks = try [decide(with: 2, in: 0), decide(with: 3, in: 0)]
-    #expect(audit(blocks).contains("Guilty: r0, r1\n"))
+    #expect(audits(blocks).allSatisfy { $0.contains("Guilty: r0, r1\n") })
   }
 
   @Test("Blocks of two views name them together with the archive of a correct node")
   func twoViews() throws {
     let blocks = try [decide(with: 2, in: 0), decide(with: 3, in: 1)]
-    #expect(audit(blocks).contains("give --archives"))
+    #expect(audits(blocks).allSatisfy { $0.contains("give --archives") })
     let changes = [0, 1, 3].map { member in
       ViewChange(
         .viewChange, ViewChangeBody(stable: nil, locks: []), epoch: 0, view: 1,
@@ -68,6 +81,7 @@ final class ForkTests {
     }
     let data = DataFolder("\(folder.path)/r3/data")
     try data.archive(changes.map { Journal.Record.viewChange($0).encoded }, until: 0)
-    #expect(audit(blocks + ["--archives", data.path]).contains("Guilty: r0, r1\n"))
+    #expect(
+      audits(blocks, ["--archives", data.path]).allSatisfy { $0.contains("Guilty: r0, r1\n") })
   }
 }

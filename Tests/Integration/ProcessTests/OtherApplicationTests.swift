@@ -62,7 +62,7 @@ private struct Counter: ReplicatedApplication {
       try ApplicationClient<KeyValueStore>(genesis: genesis, peers: [0: address], key: key)
     }
 
-    let succession = try Succession(of: genesis, sources: [DataFolder("\(path)/old").readHistory()])
+    let succession = try Succession(of: genesis, sources: [DataFolder("\(path)/old").readSource()])
     let folder = DataFolder("\(path)/new")
     #expect(throws: OtherApplication.self) {
       try folder.recover(succession, with: Deployment(KeyValueStore()))

@@ -30,6 +30,11 @@ import WitanText
       "witan client $net checkpoint net/r0/data trusted": "block +[1-9]",
       "rpc node_getCertificate 1 certifiedBlock a.block; witan client --genesis net/genesis audit a.block a.block":
         "a.block +yes +1",
+      "eventually 'states up to' witan history verify $net": "Blocks 1 to \\d+ were decided",
+      "witan history list $net colour": #"what\n +1 .*swap.*\n.*\n +row "colour" = "blue"\nwitan"#,
+      "witan history read $net --to-block 2 a": #""value":"b""#,
+      "! witan history rehearse $net": "no revision after",
+      "get metrics": "witan_history_bytes [1-9]",
       "witan node doctor --config net/r0/config || true": "state +fine",
       "witan node inspect net/r0/data": "certified state +[1-9]",
       "witan node backup net/r0/data backup": "certified state +[1-9]",
@@ -42,6 +47,7 @@ import WitanText
         "r0 of witan listens",
       "witan network $net add 4 ada.key --follower": "adopted",
       "witan network $net show": "follower r4",
+      "witan network --genesis net/genesis --through $(cut -d, -f2 net/peers) show": "follower r4",
       "witan network $net remove 4": "adopted",
       "witan network $net set storage-quota=1GiB; witan network $net show --wait":
         "storage-quota +1GiB",
@@ -71,6 +77,7 @@ import WitanText
       "witan ledger $net attribute sum.smt2 --member ada.key --other bob.key --other eve.key":
         "members +3",
       "witan ledger $net stake 5000 --validator bob.key": "stake +5000",
+      "eventually stake witan history list $net": "(?s)transfer.*stake",
       "witan ledger $net show": "5,?000",
       "witan ledger $net unstake --validator bob.key": "leaving +5000",
       "eventually changed witan ledger $net transition backup net/r0/data changes":
@@ -93,6 +100,7 @@ import WitanText
       "witan rollup unstake v.key $net": "leaving",
       "witan rollup remove net/v2/key $net": "leaving",
       "witan slash $net net/v3/key": "slashed and removed",
+      "witan history verify $net": "certified states up to",
     ],
   ]
 
@@ -152,7 +160,7 @@ import WitanText
     }
     let adversary = application == "ledger" ? "--adversary double-voter" : ""
     let cluster = try launch(
-      "exec -a \(ChildProcess.dependent) witan cluster --data net --application \(application) --port \(port) --http-base $http \(adversary)",
+      "exec -a \(ChildProcess.dependent) witan cluster --data net --application \(application) --port \(port) --http-base $http --history \(adversary)",
       log: "cluster.log")
     defer { cluster.stop() }
     try launch("eventually 'tolerates' witan client $net status", log: "start.log").wait()

@@ -170,7 +170,7 @@ import WitanProgram
     let succession = try Succession(
       of: successor ?? cluster.folder.genesis,
       sources: folders.map {
-        try DataFolder("\(cluster.folder.path)/\($0)").readHistory()
+        try DataFolder("\(cluster.folder.path)/\($0)").readSource()
       })
     let successors = try members.map { id in
       try DataFolder(cluster.data(of: id) + ".next").recover(

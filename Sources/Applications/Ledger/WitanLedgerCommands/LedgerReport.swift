@@ -107,7 +107,7 @@ struct LedgerReport {
 extension Ledger {
   /// The last certified state in a node's folder.
   static func certified(in folder: String) throws -> (ledger: Ledger, block: SequenceNumber) {
-    let source = try DataFolder(folder).readHistory(includingDistrusted: false)
+    let source = try DataFolder(folder).readSource(includingDistrusted: false)
     guard let summary = Journal.Recovery(source.records).foundation?.summary else {
       throw Diagnostic(
         "it has no certified state yet", remedy: "ask the network with --cluster", in: folder)

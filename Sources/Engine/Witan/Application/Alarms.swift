@@ -157,7 +157,7 @@ extension ReplicatedApplication {
     tx.sender = alarm.sender
     block.observer?(activity)
     do {
-      try tx.attempt { tx in
+      try tx.attempt(recordingIn: block.log) { tx in
         try tx.state.meter.chargeWrite(bytes: size)
         try tx.changeStorage(from: size, to: nil)
         tx.state.map.put(alarm.key, nil)
@@ -165,6 +165,7 @@ extension ReplicatedApplication {
         try wake(CBOR.decode(from: value), in: &tx)
       }
       output.alarms.append(value)
+      block.log?.add(.alarm(.init(bytes: value, type: Alarm.self)), by: alarm.sender)
       return true
     } catch Aborted.overBudget where !hasWholeBudget {
       return nil

@@ -39,8 +39,11 @@ extension ApplicationTransaction {
       for index in table.indexes { try put(index.prefix, []) }
       var rows = state.map.entries(withPrefix: table.prefix)
       while let (key, value) = try rows.next() {
-        for entry in try table.entries(ofRow: key, with: value)
-        where try state.map.value(of: entry) == nil {
+        let entries: [[UInt8]]
+        do { entries = try table.entries(ofRow: key, with: value) } catch {
+          throw state.meter.abort(error, at: key)
+        }
+        for entry in entries where try state.map.value(of: entry) == nil {
           try put(entry, table.entryValue(ofRow: key))
         }
       }

@@ -13,15 +13,22 @@ extension ApplicationTransaction {
     // each of many sessions.
     readableBytes = 4 * request.footprint
     guard App.isShared(request) else {
-      return run(operations[...], of: application, in: block, after: 0)
+      let results =
+        run(operations[...], of: application, in: block, after: 0)
         ?? CallResult.aborted(.tooLarge).encoded
+      block.log?.add(operations.indices, of: request, results: results, in: App.self)
+      return results
     }
     isUnjudged = App.hasClaims
     var reply: [UInt8] = []
     for index in 1..<operations.count {
       guard
         let result = run(operations[index...index], of: application, in: block, after: reply.count)
-      else { break }
+      else {
+        block.log?.addRest(of: request, from: index, as: App.Command.self)
+        break
+      }
+      block.log?.add(index..<index + 1, of: request, results: result, in: App.self)
       reply += result
     }
     return reply
@@ -43,7 +50,7 @@ extension ApplicationTransaction {
     var count = 0
     let room = (Bounds.replyBytes - replyBytes) / Meter.unitBytes * Meter.unitBytes
     do {
-      try attempt { tx in
+      try attempt(recordingIn: block.log) { tx in
         for operation in operations {
           block.announce(operation, of: App.Command.self, from: tx.sender)
           let result = try tx.state.meter.call {

@@ -101,7 +101,7 @@ public struct ApplicationTransaction<App: ReplicatedApplication> {
     // Former code that replaces a row without reading it would also drop the row's new fields.
     if isPassedOn, let old = try state.read(key) { _ = try state.decode(old, of: key) as Value }
     guard let bytes = try? CBOR.encode(value), key.count + bytes.count <= Bounds.rowBytes else {
-      throw state.meter.abort(.unwritable(table: RowRange(prefix: key).table))
+      throw state.meter.abort(.unwritable(table: RowRange(prefix: key).table), at: key)
     }
     try state.meter.charge(itemsOf: bytes)
     try change(key, to: bytes)
@@ -109,7 +109,7 @@ public struct ApplicationTransaction<App: ReplicatedApplication> {
 
   private func requireLength(of key: [UInt8]) throws(Aborted) {
     guard key.count > StateMap.keyLimit else { return }
-    throw state.meter.abort(.keyTooLong(table: RowRange(prefix: key).table))
+    throw state.meter.abort(.keyTooLong(table: RowRange(prefix: key).table), at: key)
   }
 
   private mutating func change(_ key: [UInt8], to bytes: [UInt8]?) throws {
@@ -245,12 +245,15 @@ public struct ApplicationTransaction<App: ReplicatedApplication> {
     state.map.put(ReservedKey.size(), after.encoded)
   }
 
-  /// Rolls the changes of `body` back if it throws, or was aborted.
-  mutating func attempt<Value>(_ body: (inout Self) throws -> Value) throws -> Value {
+  /// Rolls the changes of `body` back if it throws, or was aborted. Otherwise `log` gets them.
+  mutating func attempt<Value>(
+    recordingIn log: TransactionLog? = nil, _ body: (inout Self) throws -> Value
+  ) throws -> Value {
     let counts = (events.count, encodedEvents.count, alarms.count, hasPrivateChanges)
     state.map.beginTransaction()
     do {
       let value = try state.meter.call { try body(&self) }
+      log?.recordSuccess(of: state.map.transactionChanges, events[counts.0...])
       state.map.endTransaction(keeping: true)
       return value
     } catch {

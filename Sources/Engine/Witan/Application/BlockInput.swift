@@ -16,6 +16,8 @@ public struct BlockInput: Sendable {
   package var requestBudget: Int
   package var blockBudget: Int
   var observer: Activity.Observer?
+  /// Nil unless a history is being listed.
+  var log: TransactionLog?
 
   /// Creates the input for a block. `parameters` gives the budgets of the block and of each
   /// request.

@@ -9,6 +9,7 @@ public struct Deployment: Sendable {
     let settings: ApplicationSettings
     /// The type of its claims, if it has any.
     let obligation: (any Provable.Type)?
+    let commandType: any (Codable & Sendable).Type
     private let droppedTables: [[UInt8]]
 
     static let missing = Revision(NoApplication())
@@ -17,6 +18,7 @@ public struct Deployment: Sendable {
       rules = application
       settings = App.settings
       obligation = App.hasClaims ? App.Obligation.self : nil
+      commandType = App.Command.self
       droppedTables = App.droppedTables
     }
 
@@ -139,11 +141,14 @@ public struct Deployment: Sendable {
     revisions.first { $0.settings.revision == number }
   }
 
+  var commandType: any (Codable & Sendable).Type { current.commandType }
+  var latestCommandType: any (Codable & Sendable).Type { revisions[0].commandType }
+
   var revisionNumbers: [Int] { revisions.map(\.settings.revision) }
 
   /// Nil if this program contains the revision that is in effect. Otherwise it says which revision
   /// the program lacks, and so can't execute blocks.
-  var missingSupport: Outdated? {
+  package var missingSupport: Outdated? {
     guard current === Revision.missing else { return nil }
     return revision > settings.revision
       ? .revision(revision, own: settings.revision) : .formerRevision(revision)
@@ -173,10 +178,10 @@ public struct Deployment: Sendable {
   }
 
   /// Migrates one revision after the other. If a step is aborted, its revision doesn't take effect.
-  private mutating func migrate(to parameters: Parameters, in header: BlockHeader) {
+  private mutating func migrate(to parameters: Parameters, in block: BlockInput) {
     do {
       for step in steps(to: parameters) {
-        try step.rules.takeEffect(on: &state, in: header, into: &output)
+        try step.rules.takeEffect(on: &state, in: block, into: &output)
         current = step
         revision = step.settings.revision
       }
@@ -246,7 +251,7 @@ public struct Deployment: Sendable {
     output = BlockOutput()
     if let parameters = block.change?.parameters {
       limitStorage(to: parameters.storageQuota)
-      if isMigrationDue(under: parameters) { migrate(to: parameters, in: block.header) }
+      if isMigrationDue(under: parameters) { migrate(to: parameters, in: block) }
     }
     block.observer = observer
     block.announceOwnWork()

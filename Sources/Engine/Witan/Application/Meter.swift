@@ -33,6 +33,9 @@ final class Meter {
   /// this meter. `ownHooks` uses it to tell defaults from an application's own functions.
   @exclusivity(unchecked) var lastDefault: ObjectIdentifier?
 
+  /// The key of the row that has caused the last abort, if one has.
+  private(set) var failedRow: [UInt8]?
+
   init(budget: Int) { self.budget = budget }
 
   /// Adds cost without checking the budget. This is for the engine's own work, which is bounded by
@@ -69,7 +72,8 @@ final class Meter {
   }
 
   /// Ends the present call, and returns the error to throw. Each further charge throws it again.
-  func abort(_ error: Aborted) -> Aborted {
+  func abort(_ error: Aborted, at row: [UInt8]? = nil) -> Aborted {
+    if fault == nil { failedRow = row }
     let first = fault ?? error
     fault = first
     return first

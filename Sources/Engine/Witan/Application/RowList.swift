@@ -19,7 +19,7 @@ package struct RowList: Codable, Sendable {
   package init() {}
 
   /// Reads as many rows as fit into a reply.
-  init(_ range: RowRange, limit: Int, in state: StateMap) throws {
+  package init(_ range: RowRange, limit: Int, in state: StateMap) throws {
     let limit = range.isIndex ? min(limit, Self.indexLimit) : limit
     var reader = RowReader(range, in: state)
     var size = 0

@@ -98,9 +98,9 @@ public struct Snapshot {
       if let value = try? CBOR.decode(Value.self, from: bytes), (try? CBOR.encode(value)) == bytes {
         return value
       }
-      throw meter.abort(.unknownField(table: RowRange(prefix: key).table, name: name))
+      throw meter.abort(.unknownField(table: RowRange(prefix: key).table, name: name), at: key)
     } catch {
-      throw meter.abort(.unreadable(table: RowRange(prefix: key).table))
+      throw meter.abort(.unreadable(table: RowRange(prefix: key).table), at: key)
     }
   }
 

@@ -286,6 +286,15 @@ public struct Governance: Hashable, Codable, Sendable {
   /// The key behind each approval of a change that still needs further approvals.
   package var approvers: [PublicKey] { votes.map(\.key) }
 
+  /// The keys whose approvals of a change still count.
+  func approvers(of change: NetworkChange, at now: Timestamp) -> [PublicKey] {
+    let (digest, authorised) = (SHA256.hash(change.operation), administrators + voters.map(\.key))
+    return votes.filter {
+      $0.digest == digest && authorised.contains($0.key) && now - $0.time <= Self.voteLifetime
+    }
+    .map(\.key)
+  }
+
   /// The changes that need further approvals, oldest first.
   public var openChanges: [OpenChange] {
     var seen: Set<Digest> = []

@@ -71,9 +71,13 @@ extension Host {
 }
 
 extension Deployment {
-  mutating func result(of execution: Execution) -> ExecutionResult {
+  mutating func result(of execution: Execution, recordingIn log: TransactionLog? = nil)
+    -> ExecutionResult
+  {
     let before = state.checksum
-    let output = execute(execution.input)
+    var input = execution.input
+    input.log = log
+    let output = execute(input)
     var result = ExecutionResult(sequence: execution.sequence, results: output.replies)
     result.costs = output.costs
     result.changedBytes = output.changedBytes

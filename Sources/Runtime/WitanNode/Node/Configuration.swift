@@ -34,6 +34,9 @@ public struct NodeConfiguration: Sendable {
   public var scrubInterval: Duration = .seconds(86_400)
   /// The time for which records for audits are kept: as long as stake can be slashed.
   public var auditPeriod = Journal.auditPeriod
+  /// The folder in which the node keeps each block that it executes, for a ``History``. By default it
+  /// keeps none, because the files have all private requests. The node never deletes them.
+  public var historyFolder: String?
   /// The maximum number of clients with a connection.
   public var clientLimit = 1_024
   /// Receives messages for the operator.

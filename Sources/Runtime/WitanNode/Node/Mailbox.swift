@@ -11,6 +11,7 @@ final class Mailbox: Sendable {
     case submitted(Verified<Request>)
     /// A frame that a client in this process wants forwarded.
     case localCall(TunnelFrame, connection: UInt64, sender: UInt64)
+    case historyWritten
     /// An inspection is waiting.
     case wake
     /// A write to the disk failed, and the node has to end.

@@ -28,6 +28,9 @@ extension NodeConfiguration {
         min(followers, FeedConnections.followerLimit) * (limits.queueBytes + 8 * Bounds.chunkBytes))
     }
 
+    // The records wait, are encoded, and are sealed for the file.
+    if historyFolder != nil { bound.add("the history", 3 * HistoryWriter.byteLimit) }
+
     // The replica's thread handles one batch while the next one is gathered.
     bound.add("frames between threads", 2 * (Mailbox.byteLimit + Exchange.deliveryBytes))
     bound.add("the program", Self.programBytes)

@@ -61,6 +61,10 @@ public struct NodeStatus: Sendable {
   public var memoryBound: Int {
     ownMemoryBound + indexBytes + http.bytes(requestByteLimit: requestByteLimit)
   }
+  /// The size of the node's files in its folder of history. Nil if it keeps none.
+  public internal(set) var historyBytes: Int?
+  /// The number of blocks that its history has skipped since the start.
+  public internal(set) var skippedHistoryBlocks: UInt64 = 0
   var ownMemoryBound = 0
   /// The index of the stored pages, which grows with the state.
   var indexBytes = 0

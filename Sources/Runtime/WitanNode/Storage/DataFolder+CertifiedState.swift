@@ -177,7 +177,7 @@ extension DataFolder {
   /// Adds the pages that the latest certified state has lost, as far as the sources have them.
   /// Returns their number, and the check of the state afterwards. The node must be stopped.
   package func repairState(from sources: [DataFolder]) throws -> (added: Int, check: StateCheck) {
-    let others = try sources.map { try $0.readHistory().pages }
+    let others = try sources.map { try $0.readSource().pages }
     guard try system.names(in: path).contains("journal") else {
       throw Diagnostic("it has no journal", remedy: "give a node's data folder first", in: path)
     }

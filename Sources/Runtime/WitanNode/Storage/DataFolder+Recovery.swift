@@ -9,7 +9,7 @@ extension DataFolder {
   /// The blocks and pages in the folder or backup, as far as they can be read. Another process may
   /// run the node. A node moves a journal aside when it distrusts it; such journals are read, too,
   /// unless you exclude them.
-  public func readHistory(includingDistrusted: Bool = true) throws -> Succession.Source {
+  public func readSource(includingDistrusted: Bool = true) throws -> Succession.Source {
     let names = try system.names(in: path)
     var records: [Journal.Record] = []
     for name in names.reversed()

@@ -50,16 +50,19 @@ struct AuditCommand: Sendable {
           Fact("fault", .optional(reason, JSON.string), "reason"),
         ]
       })
-    if try reportFork(valid, verifier, output) { return .safety }
+    if try Self.reportFork(of: valid.map(\.certificate), verifier, archives: archives ?? [], output)
+    {
+      return .safety
+    }
     return valid.count == paths.count ? .success : .bad
   }
 
   /// Two blocks at one height: the network has forked.
-  private func reportFork(
-    _ blocks: [CertifiedBlock], _ verifier: Verifier, _ output: Output
+  static func reportFork(
+    of certificates: [CommitCertificate], _ verifier: Verifier, archives: [String], _ output: Output
   ) throws -> Bool {
     var audit = Audit(verifier)
-    for block in blocks { audit.add(block.certificate) }
+    for certificate in certificates { audit.add(certificate) }
     let forks = audit.findings().violations
     // A correct member may commit two blocks in two views. Only the view-changes in between show
     // which members hid the first block.
@@ -69,7 +72,7 @@ struct AuditCommand: Sendable {
           && ($0.first.view...$0.second.view).contains(statement.view)
       }
     }
-    for folder in archives ?? [] {
+    for folder in archives {
       let problems = try DataFolder(folder).readAuditRecords { record in
         switch record {
         case .viewChange(let change), .leftView(let change):

@@ -10,6 +10,7 @@ struct ClusterCommand<Network: NetworkOptions>: Sendable {
   var port: UInt16 = 7600
   var httpBase: UInt16?
   var settings: [Parameters.Setting] = []
+  var keepsHistory = false
   var network = Network()
   var adversary: NodeAdversary?
 
@@ -38,6 +39,7 @@ struct ClusterCommand<Network: NetworkOptions>: Sendable {
         .option(
           "http-base", \.httpBase, .integer(1...65_000),
           "port of the first node's JSON-RPC, metrics and dashboard (default: --port plus 1000)"),
+        .flag("history", \.keepsHistory, "have each node keep its history"),
         .repeatable(
           "set", \.settings, .setting,
           "set a parameter of a new network; witan network set --help lists them"),
@@ -68,6 +70,9 @@ struct ClusterCommand<Network: NetworkOptions>: Sendable {
       let adversary = index == folder.peers.count - 1 ? adversary : nil
       var arguments = adversary.map { ["--adversary", $0.rawValue] } ?? []
       if index < folder.peers.count { arguments += try folder.doorArguments(of: program) }
+      if keepsHistory, index < folder.peers.count {
+        arguments += ["--history", "\(folder.path)/\(program.name)/history"]
+      }
       nodes.append((program, try program.start(arguments)))
     }
     output.show(

@@ -15,6 +15,7 @@ import WitanText
 /// r0/config      the settings of its node
 /// r0/door        the key and the token of its door
 /// r0/data        its data
+/// r0/history     its history, if it keeps one
 /// r0/log         its messages
 /// ```
 package struct ClusterFolder: Sendable {

@@ -54,6 +54,7 @@ extension NetworkOptions {
       NodeCommand.command(of: applications, hasAdversaries: hasAdversaries),
       ClusterCommand<Self>.command,
       ClientCommand.command(of: applications, adding: own, files: files),
+      HistoryCommand(applications: applications).command,
     ]
   }
 }

@@ -27,6 +27,7 @@ package enum NodeCommand {
     var log: LogLevel?
     var archiveBytes: UInt64?
     var auditDays: UInt64?
+    var history: String?
     var scrubInterval: Micros?
     var solver: String?
     var service = ServiceOptions()
@@ -72,6 +73,9 @@ package enum NodeCommand {
       .option(
         "archive-size", \.archiveBytes, .size(),
         "maximum size of the audit records on disk (default: 16GiB)"),
+      .option(
+        "history", \.history, .text("DIR", .files),
+        "folder in which to keep each executed block, with all private requests (default: none)"),
       .option(
         "scrub-interval", \.scrubInterval, .duration(.seconds(1)...Micros.days(365)),
         "time between checks of all stored pages of the state (default: 1d)"),
@@ -230,6 +234,7 @@ package enum NodeCommand {
     configuration.advertisedAddress = options.advertise
     configuration.clientLimit = options.clientLimit ?? configuration.clientLimit
     configuration.cacheBytes = options.cacheBytes.map(Int.init) ?? configuration.cacheBytes
+    configuration.historyFolder = options.history
     configuration.solverLibrary = options.solver
     configuration.checkpoint = try options.checkpoint.map { try TrustedCheckpoint(file: $0) }
     if let interval = options.scrubInterval { configuration.scrubInterval = Duration(interval) }

@@ -34,7 +34,7 @@ enum RecoveryCommands {
         "witan node inspect net/r0/data net/r1/data", "names the first block and row that differ"),
     ]
   ) { options, output in
-    let source = try DataFolder(options.folder ?? "").readHistory(includingDistrusted: false)
+    let source = try DataFolder(options.folder ?? "").readSource(includingDistrusted: false)
     guard let other = options.other else {
       let journal = Journal.Recovery(source.records)
       let state = journal.foundation?.summary
@@ -54,7 +54,7 @@ enum RecoveryCommands {
     }
     guard options.folder != other,
       let difference = try StateDifference(
-        source, DataFolder(other).readHistory(includingDistrusted: false),
+        source, DataFolder(other).readSource(includingDistrusted: false),
         ofOneNetwork: isOneNetwork)
     else {
       guard isOneNetwork else {
@@ -224,7 +224,7 @@ enum RecoveryCommands {
     do {
       return try Succession(
         of: genesis, from: options.checkpoint.map { try TrustedCheckpoint(file: $0) },
-        sources: folders.map { try DataFolder($0).readHistory() })
+        sources: folders.map { try DataFolder($0).readSource() })
     } catch Succession.Failure.conflict(let first, let second) {
       throw Diagnostic(
         "it has another history than \(folders[first].quotedPath)",

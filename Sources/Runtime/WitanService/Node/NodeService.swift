@@ -240,6 +240,14 @@ public final class NodeService<App: ReplicatedApplication>: Sendable {
         $0.sample(UInt64(folder.usage.diskBytes))
       }
     }
+    if case let status = node.status, let bytes = status.historyBytes {
+      page.gauge("witan_history_bytes", "The size of the node's files of history.") {
+        $0.sample(UInt64(bytes))
+      }
+      page.counter("witan_history_skipped_blocks_total", "Blocks that its history lacks.") {
+        $0.sample(status.skippedHistoryBlocks)
+      }
+    }
     page.gauge("witan_build_info", "The version of Witan, and the program's latest revision.") {
       $0.sample(UInt64(1), [("version", witanVersion), ("revision", "\(App.settings.revision)")])
     }

@@ -145,6 +145,13 @@ enum Example {
     }
   }
 
+  static var history: [HistoryRecord] {
+    [
+      .header(network: network.chain, HistoryPosition(startOf: network.genesis)), .block(decision),
+      .checkpoint(stable), .epoch(change), .gap(upTo: 9),
+    ]
+  }
+
   // MARK: Clients
 
   static let query = Query(

@@ -8,6 +8,7 @@ extension Format {
       _ = try? TestNetwork.four.verifier.verify(message)
     },
     Format(Journal.Record.self, examples: try Example.records),
+    Format(HistoryRecord.self, examples: Example.history),
     Format(Request.self, examples: Example.blocks[0].requests),
     Format(Query.self, examples: [Example.query]),
     Format(Call.self, examples: [.request(Example.blocks[0].requests[0]), .query(Example.query)]),

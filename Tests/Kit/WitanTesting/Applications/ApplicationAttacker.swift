@@ -21,7 +21,7 @@ final class ApplicationAttacker<App: ReplicatedApplication>: Sendable {
   /// Once two runs have differed, each is repeated often enough for that to recur.
   private let isThorough = Atomic(false)
 
-  private var isUpgrade: Bool { App.Former.self != NoApplication.self }
+  private let isUpgrade: Bool
 
   private static var kinds: [String] { Coverage<App>().names }
 
@@ -35,8 +35,14 @@ final class ApplicationAttacker<App: ReplicatedApplication>: Sendable {
     self.clients = clients
     self.location = location
     checks = list.reduce(into: Checks()) { $1.add(&$0) }
-    do { _ = try Deployment(make(), state: StateMap()) } catch {
-      throw Diagnostic("\(error)", remedy: "see Documentation/Build/Upgrades.md")
+    do {
+      let first = try Deployment(make(), state: checks.beginning?.state ?? StateMap())
+      isUpgrade =
+        checks.beginning == nil
+        ? App.Former.self != NoApplication.self : first.revision < App.settings.revision
+    } catch { throw Diagnostic("\(error)", remedy: "see Documentation/Build/Upgrades.md") }
+    guard checks.beginning == nil || checks.models.isEmpty else {
+      throw Diagnostic("a model can't begin with a recorded state", remedy: "leave out one of them")
     }
     try NearMiss.check(make())
     var taken = Set(Adversaries.all.map(\.name) + [""])
@@ -277,9 +283,9 @@ final class ApplicationAttacker<App: ReplicatedApplication>: Sendable {
     draw.show("scenario, whose clients repeat the steps that succeeded:\n" + text)
     draw.begin(activity: "in a cluster")
     let prefixes = try Set(state.entries.map { RowRange(prefix: $0.key).prefix })
-    var first = try Deployment(make(), revision: isUpgrade ? App.Former.settings.revision : nil)
-    first.timeScale = TimeScale(
-      from: Sandbox<App>.beginning, through: state.now - Sandbox<App>.beginning)
+    let beginning = try checks.firstState(of: make(), clients: clients)
+    var first = beginning.deployment
+    first.timeScale = TimeScale(from: beginning.now, through: state.now - beginning.now)
     let workload = StepWorkload(
       application: first,
       clients: clients, steps: steps,

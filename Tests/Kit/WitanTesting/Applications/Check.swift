@@ -108,6 +108,13 @@ public struct Check<App: ReplicatedApplication>: Sendable {
     Self { $0.profiles = [first] + others }
   }
 
+  /// Begins each run with a state of a real network: see `History.state()`. The runs copy and read all
+  /// of it, so it should be small. The attack's clients have only the rights that this state gives them.
+  public static func beginning(with state: RecordedState) throws -> Self {
+    let map = try state.copiedWithoutEvents()
+    return Self { $0.beginning = (map, state.time) }
+  }
+
   /// A condition for each scenario.
   public static func condition(_ condition: some NetworkCondition) -> Self {
     Self { $0.conditions.append(condition) }
@@ -134,7 +141,19 @@ struct Checks<App: ReplicatedApplication>: Sendable {
   var adversaries: [Adversaries.Behaviour] = []
   var conditions: [any NetworkCondition] = []
   var profiles: [Profile] = [.default, .byzantine, .crash, .consortium]
+  var beginning: (state: StateMap, time: Timestamp)?
   let verdicts = ClaimVerdicts()
+
+  /// The recorded state, or else the first state of the former revision, if there is one.
+  func firstState(of application: App, clients: [TestClient]) throws -> Sandbox<App> {
+    if let (state, time) = beginning {
+      return try Sandbox(application, state: state, at: time, clients: clients)
+    }
+    guard App.Former.self != NoApplication.self else {
+      return try Sandbox(application, clients: clients)
+    }
+    return try Sandbox(application, continuing: Sandbox(application.former, clients: clients))
+  }
 }
 
 /// Remembers the solver's verdicts. An attack sends the same commands many times, and their claims can't read the state.

@@ -56,12 +56,8 @@ struct CheckedRun<App: ReplicatedApplication> {
     self.checks = checks
     self.draw = draw
     self.repetitions = repetitions
-    let application = make()
-    let isUpgrade = App.Former.self != NoApplication.self
-    state =
-      try isUpgrade
-      ? Sandbox(application, continuing: Sandbox(application.former, clients: clients))
-      : Sandbox(application, clients: clients)
+    state = try checks.firstState(of: make(), clients: clients)
+    let isUpgrade = state.isEarly
     models = try checks.models.map { try $0(isUpgrade ? App.Former.settings.revision : nil) }
     for (key, value) in try state.entries { sizes.rows[key] = key.count + value.count }
     sizes.total = sizes.rows.values.reduce(0, +)

@@ -1,3 +1,5 @@
+import WitanText
+
 /// An application with its state and a clock, without a network. It runs the code that a replica runs.
 ///
 /// ```swift
@@ -27,6 +29,27 @@ public struct Sandbox<App: ReplicatedApplication>: Sendable {
     self.application = application
     deployment = try Deployment(application)
     self.clients = clients
+  }
+
+  /// Continues from a state of a real network, at its time and under its revision: see `History.state()`.
+  public init(_ application: App, from recorded: RecordedState, clients: [TestClient] = []) throws {
+    keepFoundationConformances()
+    try self.init(application, state: recorded.map, at: recorded.time, clients: clients)
+    height = recorded.block
+  }
+
+  init(_ application: App, state: StateMap, at time: Timestamp, clients: [TestClient]) throws {
+    self.application = application
+    self.clients = clients
+    deployment = try Deployment(application, state: state)
+    now = time
+    guard [App.settings.revision, App.Former.settings.revision].contains(deployment.revision),
+      deployment.missingSupport == nil
+    else {
+      throw Diagnostic(
+        "the state has revision \(deployment.revision)",
+        remedy: "give the type of that revision, or of the next")
+    }
   }
 
   /// Installs the next revision. The former one stays in effect until ``upgrade()``.
@@ -87,7 +110,13 @@ public struct Sandbox<App: ReplicatedApplication>: Sendable {
   /// Executes a command in a block of its own. Throws as a client would.
   @discardableResult
   public mutating func submit(_ command: App.Command, by client: TestClient) throws -> App.Reply {
-    let block = block(of: [try CBOR.encode(command)], by: client.key)
+    try submit(command, as: client.key)
+  }
+
+  /// Executes a command in the name of any key, such as a real network's sender.
+  @discardableResult
+  public mutating func submit(_ command: App.Command, as sender: PublicKey) throws -> App.Reply {
+    let block = block(of: [try CBOR.encode(command)], by: sender)
     guard admits(block) else { throw ClientFailure.declined(reason: "") }
     if let failure = objection(to: block) { throw failure }
     return try execute(block)[0].get(or: App.Failure.self)

@@ -114,7 +114,7 @@ private struct Visitor: NodeAgent {
       #expect(nodes.allSatisfy { !$0.status.votes && $0.status.json["votes"] == .bool(false) })
     }
     #expect(log.withLock { $0.count { $0.contains("r0,r1 | r2,r3") } } >= 4)
-    let sources = try (0..<4).map { try DataFolder("\(network.folder)/r\($0)").readHistory() }
+    let sources = try (0..<4).map { try DataFolder("\(network.folder)/r\($0)").readSource() }
     #expect(try StateDifference(sources[0], sources[1]) == nil)
     let difference = try #require(try StateDifference(sources[1], sources[2]))
     #expect(difference.key == Diverging.last.key && difference.block == 1)
@@ -260,7 +260,7 @@ private struct Visitor: NodeAgent {
     try await network.run { client, _ in
       _ = try await client.read(Guestbook.text, provedAfter: client.submit([1]).block)
     }
-    let succession = try Succession(of: network.genesis, sources: [old.readHistory()])
+    let succession = try Succession(of: network.genesis, sources: [old.readSource()])
     let trusted = try TrustedCheckpoint(latestIn: old.path, of: network.genesis, from: nil)
     #expect(trusted.certificate.summary == succession.checkpoint)
     let recovered = DataFolder("\(network.folder)/next")

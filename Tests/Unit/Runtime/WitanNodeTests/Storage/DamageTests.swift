@@ -87,7 +87,7 @@ private final class IdleNetwork: Sendable {
   /// Returns the files that were changed.
   @discardableResult
   func inflict(_ damage: Damage, on folder: DataFolder) throws -> Set<String> {
-    let source = try folder.readHistory()
+    let source = try folder.readSource()
     let summary = try #require(Journal.Recovery(source.records).foundation?.summary)
     var leaf: Page?
     try source.pages.forEachPage(under: [summary.applicationRoot]) { page in
@@ -191,7 +191,7 @@ private enum Damage: CaseIterable { case leaf, longValue, systemRoot, list, miss
     }
     let kept = (0..<200).filter { row in files.contains { $0.contains("<row \(row)>".utf8) } }
     #expect(kept == Array(100..<200))
-    let succession = try Succession(of: network.fixture.genesis, sources: [backup.readHistory()])
+    let succession = try Succession(of: network.fixture.genesis, sources: [backup.readSource()])
     #expect(succession.checkpoint?.sequence == sequence)
   }
 
