@@ -18,6 +18,10 @@ import WitanProgram
   /// The genesis after the latest recovery.
   private var successor: Genesis?
   private var load: Task<Void, Never>?
+  /// A backup of the successor's first state, which no history leads to.
+  private var firstState: String?
+  /// The copies of histories that were taken off disks before those were lost.
+  private var histories: [String] = []
 
   static func main() async {
     guard CommandLine.arguments.count == 1 else {
@@ -74,6 +78,7 @@ import WitanProgram
     guard try await admin.read(Bank.migrations.all).rows.map(\.key) == [1, 2] else {
       fail("a migration is missing")
     }
+    try await verifyLastHistory()
     print(
       "\(count) accounts have all the money; \(customers.payments) payments and \(customers.reads.load(ordering: .relaxed)) reads were linearisable."
     )
@@ -95,6 +100,7 @@ import WitanProgram
 
   /// One member is late.
   private func upgrade() async throws {
+    if revision == 1 { try rehearse() }
     revision += 1
     try network("upgrade --revision \(revision)")
     let ids = members
@@ -148,6 +154,9 @@ import WitanProgram
 
   private func wipe(_ id: Int) throws {
     cluster.kill(id)
+    let copy = "\(cluster.folder.path)/history-\(histories.count)"
+    try FileManager.default.moveItem(atPath: history(of: id), toPath: copy)
+    histories.append(copy)
     try FileManager.default.removeItem(atPath: cluster.data(of: id))
   }
 
@@ -172,6 +181,7 @@ import WitanProgram
       sources: folders.map {
         try DataFolder("\(cluster.folder.path)/\($0)").readSource()
       })
+    try verifyHistory(upTo: succession.checkpoint?.sequence, with: folders)
     let successors = try members.map { id in
       try DataFolder(cluster.data(of: id) + ".next").recover(
         succession, with: Deployment(Release<Release<Release<NoApplication>>>(), revision: 1))
@@ -180,6 +190,9 @@ import WitanProgram
     try TextFile.write(successors[0].encoded, to: "\(cluster.folder.path)/genesis")
     successor = successors[0]
     admin = try Self.connect(to: successors[0], in: cluster)
+    let backup = "first-state-\(successors[0].digest.short)"
+    try cluster.run("node backup r\(members[0])/data.next \(backup)")
+    firstState = "\(cluster.folder.path)/\(backup)"
     for id in members {
       try? wipe(id)
       try FileManager.default.moveItem(
@@ -190,13 +203,58 @@ import WitanProgram
     try await expectHealth("\(incident), and recovered up to block \(succession.lastKept)")
   }
 
+  // MARK: History
+
+  private func history(of id: Int) -> String { "\(cluster.folder.path)/r\(id)/history" }
+
+  /// The present network's files in the folders of all former and present members, and in their copies.
+  private func history(_ application: some ReplicatedApplication, with journals: [String] = [])
+    throws -> History
+  {
+    let genesis = successor ?? cluster.folder.genesis
+    let folders = (histories + (0..<8).map(history)).filter { folder in
+      let names = (try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []
+      return names.contains { $0.contains(genesis.digest.hex.prefix(8)) }
+    }
+    var history = try History(
+      application, genesis: genesis,
+      folders: folders + journals.map { "\(cluster.folder.path)/\($0)" })
+    history.backup = firstState
+    return history
+  }
+
+  /// The history must lead to the state in `certified`, which is the network's last certified one.
+  private func verifyHistory(upTo certified: SequenceNumber?, with journals: [String]) throws {
+    let start = ContinuousClock.now
+    let report = try history(Release<Release<Release<NoApplication>>>(), with: journals).verify()
+    guard report.problems.isEmpty, report.lastCertified >= certified ?? SequenceNumber(.max) else {
+      fail("the history should reach block \(certified as Any): \(report.problems) \(report)")
+    }
+    print("verified in \((.now - start).components.seconds) s: \(report)")
+  }
+
+  private func verifyLastHistory() async throws {
+    let stable = await admin.statuses(within: .seconds(5)).values.compactMap {
+      $0["stable"]?.unsigned
+    }.max()
+    for id in members { cluster.stop(id) }
+    try verifyHistory(upTo: stable.map { SequenceNumber($0) }, with: [])
+  }
+
+  /// Tries the second revision on the running network's history.
+  private func rehearse() throws {
+    let rehearsal = try history(Release<Release<NoApplication>>()).rehearse()
+    guard rehearsal.isSame, rehearsal.comparedTransactions > 0 else { fail("\(rehearsal)") }
+    print(rehearsal)
+  }
+
   // MARK: Processes
 
   private func start(_ id: Int, bug: UInt64? = nil) throws {
     cluster.kill(id)
     let peers = members.map { "\($0)=\(cluster.address(of: $0))" }.joined(separator: ",")
     try cluster.start(
-      id, ["--peers", peers],
+      id, ["--peers", peers, "--history", history(of: id)],
       environment: ["REVISION=\(revision)", "BUG=\(bug.map(String.init) ?? "")"])
   }
 
