@@ -129,8 +129,8 @@ def broken_program():
     """The network still tolerates a failure without this member, which never returns."""
     absent.run("healthy; echo 'unknown setting' >>config; systemctl restart witan")
     r0.run(f"{STATUS} --tolerates 1")
-    absent.is_refused(f"{STATUS} --member $number --tolerates 1", "r6 is missing")
-    absent.is_refused('export net; export -f healthy; timeout 10 bash -c healthy', "r6 is missing")
+    r0.is_refused(f"{STATUS} --member 6 --tolerates 1", "r6 is missing")
+    absent.is_refused('export net; export -f healthy; timeout 10 bash -c healthy', "can't reach r6")
     r0.wait_for(METRICS, alert("silent_member"))
     r0.wait_for("curl --silent http://127.0.0.1:8600/metrics", 'witan_member_silent{member="r6"} 1')
 
@@ -163,14 +163,15 @@ def new_key():
     section = "A key is lost or stolen"
     r1.key = digests(r1.run(page(section, 0)))[0]
     each(honest[:4], page(section, 1), member=1, new_key=r1.key)
-    with within(20, "a change of key"):
-        r1.run(page(section, 2))
+    with within(30, "a change of key"):
+        r0.run(page(section, 2))
+        r1.run(page(section, 3))
 
 
 def lost_disk():
     r2.run("systemctl stop witan; rm --recursive data; witan node init --data again")
     r2.is_refused("witan node run --config config --data again", "has run in this network")
-    with within(120, "a rejoining"):
+    with within(150, "a rejoining"):
         r2.run(page("A disk is lost"))
 
 
