@@ -23,6 +23,7 @@ enum EntryPoint {
       ("limits.overload", "twice the load that a network can carry", Limits.overload),
       ("limits.down", "latency while members are down, and with idle keys", Limits.down),
       ("limits.attacked", "the reference consortium beside each adversary", Limits.attacked),
+      ("limits.history", "what it costs to keep a history, and to verify it", Limits.history),
       ("limits.growth", "4 to 31 real nodes", Limits.growth),
       ("limits.simulated", "up to 100 simulated members on a wide-area network", Limits.simulated),
     ]
