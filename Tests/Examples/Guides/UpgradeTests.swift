@@ -1,4 +1,6 @@
+import Foundation
 import Testing
+import WitanNode
 import WitanTesting
 
 struct FirstShop: ReplicatedApplication {
@@ -224,6 +226,29 @@ private struct UpgradeTests {
   @Test func `an attack finds such a command without any promise`() async throws {
     let report = try await examineAttack(CarelessShop())
     #expect(report.failures.first?.failure.message.contains("\"recalled\"") == true, "\(report)")
+  }
+
+  @Test func `the shop's revision is rehearsed on a real node's history`() async throws {
+    let folder = FileManager.default.temporaryDirectory.appending(path: "witan-\(UUID())").path
+    defer { try? FileManager.default.removeItem(atPath: folder) }
+    try DataFolder.create(folder)
+    let key = try #require(Ed25519.SecretKey(seed: Array(repeating: 1, count: 32)))
+    let genesis = try Genesis(name: "local", members: [key.publicKey], running: FirstShop())
+    let paths = ["\(folder)/history"]
+    var configuration = NodeConfiguration(
+      genesis: genesis, key: key, folder: folder, listeningAt: Address(host: "127.0.0.1", port: 0),
+      peers: [:])
+    configuration.historyFolder = paths[0]
+    let node = try Node(FirstShop(), configuration)
+    let running = Task { try await node.run() }
+    try await node.client(#require(Ed25519.SecretKey(seed: Array(repeating: 2, count: 32)))).submit(
+      .price(item: 1, euros: 3))
+    running.cancel()
+    try await running.value
+
+    let history = try History(Shop(), genesis: genesis, folders: paths)
+    #expect(try history.rehearse().isSame)
+    try await attack(Shop(), .beginning(with: history.state()))
   }
 
   @Test func `a revision that loses a setting is refused, with the line to add`() {
