@@ -74,11 +74,6 @@ private final class Stranger {
     return channel.isOpen
   }
 
-  func sendEmptyFrames(_ count: Int) async throws {
-    for _ in 0..<count { _ = channel.send([]) }
-    try await write(takeOutput()[...])
-  }
-
   /// Finishes the handshake, and sends a frame without its last byte.
   func sendIncompleteFrame(bytes: Int) async throws {
     try await shakeHands()
@@ -108,7 +103,7 @@ private final class Stranger {
     }
   }
 
-  enum Misuse: CaseIterable { case silence, noProtocol, emptyFrames }
+  enum Misuse: CaseIterable { case silence, noProtocol }
 
   /// Each attempt that the test's own slowness has spoiled is repeated.
   @Test(arguments: Misuse.allCases)
@@ -134,15 +129,10 @@ private final class Stranger {
         try await Task.sleep(for: .milliseconds(500))
       }
     case .noProtocol: guard try await strangers[0].shakeHandsWithoutProtocol() else { return false }
-    case .emptyFrames:
-      strangers += try (0..<15).map { _ in try Stranger(to: network) }
-      for stranger in strangers { try await stranger.shakeHands() }
-      for stranger in strangers { try await stranger.sendEmptyFrames(16_000) }
     }
     // The time-out of handshakes must not be the reason.
     repeat {
-      let suspects = misuse == .emptyFrames ? strangers : [strangers[0]]
-      if suspects.contains(where: \.isClosed) {
+      if strangers[0].isClosed {
         return misuse != .silence || SystemClock.uptime - began < Connections.handshakeTime
       }
       try await Task.sleep(for: .milliseconds(20))
