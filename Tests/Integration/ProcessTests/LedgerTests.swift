@@ -22,6 +22,10 @@ import WitanText
   /// Requirements P5 and P16.
   @Test func `a member that says proved for a false claim is named, and loses stake`() throws {
     let cluster = try cluster(["--adversary", "always-proved"])
+    // Otherwise the claim may be refused before r3 has heard of it, or can tell the others its lie.
+    while (try? cluster.run("client --cluster . status --member 3 --tolerates 1")) == nil {
+      SystemClock.sleep(for: .milliseconds(100))
+    }
     try TextFile.write(
       "(declare-const x Int) (assert (< 6 x 8))", to: "\(cluster.folder.path)/seven.smt2")
     let rows = try cluster.run("ledger --cluster . prove --unchecked seven.smt2", exitingWith: 1)
