@@ -66,7 +66,7 @@ struct HistoryCommand: Sendable {
 
   private var verify: Command {
     Command(
-      "verify", .run, "check the signatures, execute the blocks, and compare the states",
+      "verify", .run, "check the signatures, and replay the blocks",
       discussion: [
         "Exits with 1 if a block is missing, altered or foreign, and with 3 if the network has forked."
       ],
@@ -179,7 +179,7 @@ struct HistoryCommand: Sendable {
 
   private var rehearse: Command {
     Command(
-      "rehearse", .run, "try this program's next revision on the real state and commands",
+      "rehearse", .run, "try the next revision on the real state and commands",
       discussion: [
         "It migrates the last state, and executes the recorded commands under both revisions. A --backup alone is enough for the migration.",
         "Exits with 1 if the migration fails, or a command has another effect.",

@@ -39,8 +39,8 @@ struct HelpTests {
         """)
   }
 
-  @Test func `there are twenty commands, and an option has one kind of value in all`() {
-    #expect(Program.witan.commands.count == 20)
+  @Test func `there are 21 commands, and an option has one kind of value in all`() {
+    #expect(Program.witan.commands.count == 21)
     let options = Program.witan.syntax.tree.flatMap(\.options)
     for (name, value) in [("cluster", "DIR"), ("limit", "TIME"), ("count", "N")] {
       #expect(Set(options.filter { $0.name == name }.map(\.placeholder)) == [value])
