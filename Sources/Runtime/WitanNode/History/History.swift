@@ -5,7 +5,7 @@ import WitanText
 /// Reads the history that nodes have kept, offline. It needs the genesis, and trusts no folder.
 ///
 /// ```swift
-/// let history = try History(Bank(), genesis: genesis, folders: ["r0/history", "r1/history"])
+/// let history = try History(Bank(administrator: admin), genesis: genesis, folders: paths)
 /// print(try history.verify())
 /// for entry in try history.entries() { print(try entry.get().kind) }
 /// ```
