@@ -193,14 +193,15 @@ private struct Visitor {
   {
     try await Office().run { door in
       #expect(try await door("app_getEvents", ["0@0", 1])["events"] == [])
-      async let waiting = door("app_getEvents", ["0@0", 60])
+      // The test's client waits only ten seconds for a response.
+      async let waiting = door("app_getEvents", ["0@0", 5])
       _ = try await door.add(1, to: "secret")
       _ = try await door.add(1, to: "open")
       var (batch, events) = (try await waiting, [JSON]())
       while true {
         events += try #require(batch["events"]?.array).compactMap { $0["event"] }
         guard events.isEmpty else { break }
-        batch = try await door("app_getEvents", [#require(batch["cursor"]), 60])
+        batch = try await door("app_getEvents", [#require(batch["cursor"]), 5])
       }
       #expect(events == ["open"])
       #expect(try await door("app_getEvents", ["1@999999"]).text == "-32011")
