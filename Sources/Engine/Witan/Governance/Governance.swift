@@ -288,7 +288,8 @@ public struct Governance: Hashable, Codable, Sendable {
 
   /// The keys whose approvals of a change still count.
   func approvers(of change: NetworkChange, at now: Timestamp) -> [PublicKey] {
-    let (digest, authorised) = (SHA256.hash(change.operation), administrators + voters.map(\.key))
+    let digest = SHA256.hash(change.operation)
+    let authorised = administrators + voters.map(\.key)
     return votes.filter {
       $0.digest == digest && authorised.contains($0.key) && now - $0.time <= Self.voteLifetime
     }

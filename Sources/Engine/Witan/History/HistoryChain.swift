@@ -182,7 +182,8 @@ struct HistoryChain {
     let verifier = verifier
     let share = max(1, Self.batchSignatures / open.count)
     for index in open.indices where isDue(open[index]) {
-      var (end, signatures) = (open[index].records.startIndex, 0)
+      var end = open[index].records.startIndex
+      var signatures = 0
       for record in open[index].records where signatures < share {
         end += 1
         guard case .block(let decision) = record else { continue }

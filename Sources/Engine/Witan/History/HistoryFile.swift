@@ -19,8 +19,8 @@ package struct HistoryFile: Sendable {
     self.read = read
   }
 
-  /// Decodes the blocks that are in order and the certificates, and reports what else is wrong with the file. Signatures
-  /// aren't checked.
+  /// Decodes the blocks that are in order and the certificates, and reports what else is wrong with
+  /// the file. Signatures aren't checked.
   func records(of network: Digest, report: (HistoryReport.Problem) -> Void) throws
     -> [HistoryRecord]
   {
@@ -35,7 +35,8 @@ package struct HistoryFile: Sendable {
       return []
     }
     var records: [HistoryRecord] = []
-    var (hasLostRecord, hasStrayBlock) = (false, false)
+    var hasLostRecord = false
+    var hasStrayBlock = false
     for bytes in content.records {
       guard let record = try? HistoryRecord(decoding: bytes) else {
         complain("or the record before it was altered")

@@ -163,7 +163,8 @@ struct HistoryCommand: Sendable {
           throw Diagnostic(
             "this program can't compute that state", remedy: "use one with the missing revision")
         }
-        var (cursor, left) = (RowCursor?.none, options.rows.count ?? .max)
+        var cursor: RowCursor?
+        var left = options.rows.count ?? .max
         repeat {
           let list = try RowList(cursor.map(range.after) ?? range, limit: left, in: state.map)
           for (key, value) in table.rows(in: list) {
