@@ -23,12 +23,10 @@ final class HistoryWriter {
 
   /// `journal` has the records with which the node starts.
   init(
-    in path: String, of genesis: Genesis, as replica: ReplicaID, journal: [Journal.Record],
-    storage: PatientStorage,
-    mailbox: Mailbox
+    in path: String, on system: any FileSystem, of genesis: Genesis, as replica: ReplicaID,
+    journal: [Journal.Record], storage: PatientStorage, mailbox: Mailbox
   ) throws {
-    let folder = try HistoryFolder(
-      path, of: genesis, as: replica, log: storage.log)
+    let folder = try HistoryFolder(path, of: genesis, as: replica, on: system, log: storage.log)
     backlog = HistoryBacklog(after: folder.position)
     storage.published.update { [bytes = folder.bytes] in $0.historyBytes = bytes }
     self.folder = ConditionLock(folder)
@@ -51,10 +49,10 @@ final class HistoryWriter {
   func add(_ certificate: CheckpointCertificate) { change { $0.add(certificate) } }
 
   private func change(_ body: (inout HistoryBacklog) -> Void) {
-    let (last, count) = (backlog.position.block, backlog.unsynced.count)
+    var previous = backlog.position.block
+    let count = backlog.unsynced.count
     body(&backlog)
     if backlog.unsynced.count > writing { gatheringSince = gatheringSince ?? SystemClock.uptime }
-    var previous = last
     for record in backlog.unsynced[count...] {
       if case .block = record { previous = record.sequence }
       guard case .gap(let end) = record else { continue }

@@ -37,6 +37,7 @@ public struct NodeConfiguration: Sendable {
   /// The folder in which the node keeps each block that it executes, for a ``History``. By default it
   /// keeps none, because the files have all private requests. The node never deletes them.
   public var historyFolder: String?
+  package var historyFileSystem: any FileSystem = RealFileSystem()
   /// The maximum number of clients with a connection.
   public var clientLimit = 1_024
   /// Receives messages for the operator.

@@ -131,8 +131,7 @@ public final class Node<App: ReplicatedApplication>: Sendable {
       host, worker, solver, configuration, transport: transport, mailbox: mailbox,
       published: published,
       inspections: inspections, watch: watch, local: localConnections)
-    try loop.keepHistory(
-      in: configuration.historyFolder, of: configuration.genesis, journal: records ?? [])
+    try loop.keepHistory(as: configuration, journal: records ?? [])
     try loop.run(replacingJournal: records?.isEmpty ?? true)
   }
 

@@ -1,5 +1,6 @@
 import Foundation
 import Testing
+import WitanFuzzTargets
 import WitanPropertyKit
 import WitanText
 
@@ -144,6 +145,45 @@ import WitanText
     #expect(own.contains { $0.hasPrefix("r9-") && $0.hasSuffix(".history") })
     let (texts, error) = try calls(in: history(of: [0, 1, 9]))
     #expect(texts == sent && error == nil)
+  }
+
+  @Test(arguments: [false, true])
+  func `a node whose history has no room stops executing, and loses no block`(isStopped: Bool)
+    async throws
+  {
+    let disk = MemoryFileSystem(sectorBytes: 4_096)
+    disk.limitCapacity(to: 1 << 20)
+    var parameters = network.genesis.parameters
+    parameters.epochLength = Parameters().epochLength
+    let network = try NodeFixture(1, parameters: parameters)
+    let keep = { (configuration: inout NodeConfiguration) in
+      configuration.historyFolder = "history"
+      configuration.historyFileSystem = disk
+    }
+    let line = [UInt8](repeating: 7, count: 200_000)
+    var acknowledged = 0
+    try await network.run(adjusting: keep) { _, nodes in
+      let client = try network.client(timeout: .seconds(3))
+      while true {
+        if (try? await client.submit(line)) != nil {
+          acknowledged += 1
+          try #require(acknowledged * line.count <= HistoryWriter.byteLimit + (2 << 20))
+        } else if nodes[0].status.isDiskFull {
+          break
+        }
+      }
+      guard !isStopped else { return }
+      disk.limitCapacity(to: 1 << 40)
+      _ = try await network.client().submit([1])
+      #expect(!nodes[0].status.isDiskFull)
+    }
+    // The stopped node couldn't write the rest, so it must find that in its compacted journal.
+    disk.limitCapacity(to: 1 << 40)
+    try await network.run(adjusting: keep) { client, _ in _ = try await client.submit([2]) }
+    var history = try History(Guestbook(), genesis: network.genesis, folders: ["history"])
+    history.system = disk
+    let (texts, error) = try calls(in: history)
+    #expect(texts.count > acknowledged && acknowledged > 5 && error == nil)
   }
 
   @Test func `no file is passed over in silence`() async throws {
