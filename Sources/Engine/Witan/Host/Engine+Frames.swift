@@ -1,7 +1,9 @@
 /// Incoming frames (encoded messages): the engine queues them in the inbox, has their signatures
 /// checked, and dispatches the results.
 extension Engine {
-  package mutating func isRedundant(_ vote: SignedStatement) -> Bool { replica.isRedundant(vote) }
+  package mutating func isRedundant(_ vote: SignedStatement) -> Bool {
+    withReplica { $0.isRedundant(vote) }
+  }
 
   /// Whether the journal's disk is hanging or full. Frames from replicas are dropped meanwhile,
   /// because the journal records that they cause would pile up in memory. The replica catches up
@@ -32,22 +34,8 @@ extension Engine {
     guard case .replica(let peer) = source else { return true }
     guard !isStalled else { return false }
     guard let direction = Feed.direction(of: frame) else { return true }
-    return replica.admits(direction, bytes: frame.count, from: peer, at: now.uptime)
-  }
-
-  mutating func nextCheck() -> HostAction? {
-    inbox.next { frame, label in
-      guard case .replica = label.lane else { return replica.verifier }
-      guard let vote = SignedStatement(vote: frame) else {
-        let isNeedless = replica.isRedundant(proposal: frame) || replica.isUnrequested(frame)
-        return isNeedless ? nil : replica.verifier
-      }
-      guard replica.isRedundant(vote) else { return replica.verifier }
-      // The vote is redundant, so it is dropped without verification. Still note its arrival, or a
-      // member whose votes always come last would seem to have stopped voting.
-      statistics[label.sender].lastVote = replica.timeOfDay
-      return nil
-    }
+    let now = now.uptime
+    return withReplica { $0.admits(direction, bytes: frame.count, from: peer, at: now) }
   }
 
   mutating func receive(_ checked: Checked) {

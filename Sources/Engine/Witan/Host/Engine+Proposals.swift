@@ -79,8 +79,7 @@ extension Engine {
         try replica.verifier.completing(
           proposal.message, with: proposal.requests.compactMap(\.self)))
     } catch {
-      replica.reject(proposal.message, error, into: &effects)
-      performEffects()
+      feed(.invalid(proposal.message, error))
     }
   }
 }

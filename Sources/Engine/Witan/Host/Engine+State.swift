@@ -82,7 +82,7 @@ extension Engine {
 
   mutating func recordNewState(isCheckpoint: Bool) {
     emptyBlocks.recordNewState(isCheckpoint: isCheckpoint, at: now.uptime)
-    replica.proposer.demand.needsBlock = false
+    feed(.notice(.newState))
   }
 
   /// Tells the replica whether a block is due even without requests. This is called on each tick of

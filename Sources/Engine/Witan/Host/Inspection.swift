@@ -86,12 +86,12 @@ extension Host {
   /// restarted from `journal`. Returns nil if it would forget none. The journal must include the
   /// write that ``next()`` has just returned.
   package mutating func loss(inRestartFrom journal: Journal.Recovery) -> String? {
-    engine.replica.loss(inRestartFrom: journal, trusted)
+    engine.withReplica { [trusted] in $0.loss(inRestartFrom: journal, trusted) }
   }
 
   /// An invariant that a replica would violate if it restarted from this journal, or nil.
   package mutating func invariantFault(afterRestartFrom journal: Journal.Recovery) -> String? {
-    engine.replica.restarted(from: journal, trusted).invariantFault
+    engine.withReplica { [trusted] in $0.restarted(from: journal, trusted) }.invariantFault
   }
 
   /// Whether the present epoch has removed `peer` and no longer needs it to serve the state, so

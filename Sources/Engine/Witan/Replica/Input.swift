@@ -1,6 +1,8 @@
 /// An input of a replica. Large values are indirect, so that inputs are small.
 enum Input: Sendable {
   case message(Verified<Message>)
+  /// A compact pre-prepare has turned out to be invalid when the host added its requests.
+  indirect case invalid(Verified<Message>, Rejection)
   /// A timer is due: see `Replica.nextTimer`.
   case timer(Timer)
   /// The host's summary of the waiting requests has changed.
@@ -31,6 +33,24 @@ enum Input: Sendable {
   case rewritten
   /// The host is about to stop.
   case stopping
+  indirect case notice(Notice)
+}
+
+/// A fact that the replica only stores. It has no effect until a later input.
+enum Notice: Sendable {
+  /// The nodes that may follow this replica.
+  case followers([Member])
+  /// The replicas that this one follows while it isn't a member.
+  case sources([ReplicaID])
+  case clockTolerance(Duration)
+  /// Another key of this replica, for the epoch in which the members know it by that key.
+  case key(Signer)
+  /// A write to the journal has ended after this time.
+  case synced(after: Micros)
+  /// A rewrite of the journal has begun.
+  case rewriting
+  /// The application has a new state, so the reason for an empty block may have ended.
+  case newState
 }
 
 /// The purpose of a timer. There is at most one timer for each.

@@ -73,7 +73,7 @@ struct ManualCluster: MessageForger {
 
     var replica: Replica {
       get { host.engine.replica }
-      set { host.engine.replica = newValue }
+      set { host.engine.withReplica { $0 = newValue } }
     }
     var records: [Journal.Record] {
       get { disk.journal }
@@ -349,8 +349,12 @@ struct ManualCluster: MessageForger {
 extension Engine {
   mutating func leave(for view: View, because suspicion: Suspicion, at moment: Moment) {
     now = moment
-    replica.now = moment.uptime
-    replica.leave(for: view, because: suspicion, into: &effects)
+    var effects = effects
+    withReplica {
+      $0.now = moment.uptime
+      $0.leave(for: view, because: suspicion, into: &effects)
+    }
+    self.effects = effects
     performEffects()
   }
 }

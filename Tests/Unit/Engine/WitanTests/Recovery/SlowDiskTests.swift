@@ -251,7 +251,7 @@ struct SlowDiskTests {
       return isSent
     }
     // A record is being written when r3 asks for what it has missed.
-    host.engine.replica.preparing = nil
+    host.engine.withReplica { $0.preparing = nil }
     _ = isSent(after: .request(try host.verifier.verify(cluster.request(2))))
     let status = try host.verifier.verify(
       cluster.status(isChangingView: true, view: 1, by: 3), from: 3)

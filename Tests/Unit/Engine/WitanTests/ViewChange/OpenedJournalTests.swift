@@ -44,9 +44,10 @@ struct OpenedJournalTests {
     let message = Message.fetchViewChanges(
       cluster.seal(.fetchViewChanges, query, view: 1, by: 2))
     var effects = Effects()
-    replica.start(at: cluster.now, nonce: 1, into: &effects)
+    replica.start(at: cluster.moment, nonce: 1, into: &effects)
     while effects.next() != nil {}
-    replica.handle(.message(try replica.verifier.verify(message)), at: cluster.now, into: &effects)
+    replica.handle(
+      .message(try replica.verifier.verify(message)), at: cluster.moment, into: &effects)
     return effects.list.count {
       switch $0 {
       case .send(.viewChange, _): true
@@ -107,7 +108,7 @@ struct OpenedJournalTests {
       #expect(replica.view == 1 && replica.phase == .changingView)
       #expect(replica.invariantFault == nil)
       var effects = Effects()
-      replica.start(at: cluster.now, nonce: 1, into: &effects)
+      replica.start(at: cluster.moment, nonce: 1, into: &effects)
       let votes = effects.list.contains {
         switch $0 {
         case .send(.prepare, _), .send(.commit, _): true

@@ -17,7 +17,11 @@ struct ConformanceTests {
     "commit.locked": { $0.effects.append(.send(.commit($0.vote(.commit)), to: nil)) },
     "attest.executed": { $0.effects.append(.send(.checkpoint($0.vote(.checkpoint)), to: nil)) },
     "send-commit.durable": { $0.add(.act(.send(.commit($0.vote(.commit)), to: nil))) },
-    "leave.after-quorum": { $0.replica.leave(for: 2, because: .joined, into: &$0.effects) },
+    "leave.after-quorum": { engine in
+      var effects = engine.effects
+      engine.withReplica { $0.leave(for: 2, because: .joined, into: &effects) }
+      engine.effects = effects
+    },
     "leave.shows-all-locks": {
       let change = $0.replica.seal(
         .viewChange, ViewChangeBody(stable: nil, locks: []), view: 1, sequence: 0)
