@@ -103,7 +103,7 @@ final class ClientConnector {
   }
 
   /// Moves on to the next node, because a relayed request or a question has had no result through the present one.
-  func recordStall() { if let node = choice?.current { choice?.leave(node) } }
+  func recordStall() { if let node = choice?.current { choice?.switchAway(from: node) } }
 
   /// Call this if the frame that is being handled has ended a client's wait.
   func recordProgress(of client: PublicKey) {
@@ -165,7 +165,7 @@ final class ClientConnector {
       handle(.frame(frame, from: id, provedKey: replicas.provedKey(of: id)))
     case .disconnected(let id, _):
       connected.remove(id)
-      choice?.leave(id)
+      choice?.switchAway(from: id)
       handle(.lost(id))
     case .connected(let id):
       connected.insert(id)
@@ -183,7 +183,7 @@ final class ClientConnector {
   private func recordRefusal(by node: ReplicaID) {
     let isNew = refusing.insert(node).inserted
     if isNew { log(.warning, "\(node) doesn't forward calls for this client") }
-    choice?.leave(node)
+    choice?.switchAway(from: node)
     if refusing.isSuperset(of: route.addresses.keys) {
       handle(.failed(.notListed))
     } else if isNew {

@@ -61,7 +61,7 @@ final class ClientDriver: @unchecked Sendable {
   func handle(_ event: ClientEngine.Event) { handle([event]) }
 
   private func handle(_ events: [ClientEngine.Event]) {
-    link.window.prepare(&engine, of: key)
+    link.window.configure(&engine, of: key)
     engine.handle(events, at: SystemClock.now)
     performActions()
     while let next = link.window.next() { link.drivers[next]?.resume() }

@@ -87,7 +87,7 @@ extension ReplicatedApplication {
   func runAlarms(before block: BlockInput, on state: inout StateMap, into output: inout BlockOutput)
   {
     func lend(_ body: (inout Transaction, inout BlockOutput) -> Void) {
-      let events = Self.lend(&state, in: block, budget: block.requestBudget) { tx in
+      let events = Self.withTransaction(on: &state, in: block, budget: block.requestBudget) { tx in
         body(&tx, &output)
         output.changedBytes += tx.state.meter.changedBytes
         output.alarmCost += tx.state.meter.cost

@@ -53,7 +53,7 @@ extension ApplicationTransaction {
       try attempt(recordingIn: block.log) { tx in
         for operation in operations {
           block.announce(operation, of: App.Command.self, from: tx.sender)
-          let result = try tx.state.meter.call {
+          let result = try tx.state.meter.runCall {
             try tx.run(operation, of: application, in: block.header.epoch)
           }
           if case .aborted(let error) = result { throw error }

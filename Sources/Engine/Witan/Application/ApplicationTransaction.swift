@@ -252,7 +252,7 @@ public struct ApplicationTransaction<App: ReplicatedApplication> {
     let counts = (events.count, encodedEvents.count, alarms.count, hasPrivateChanges)
     state.map.beginTransaction()
     do {
-      let value = try state.meter.call { try body(&self) }
+      let value = try state.meter.runCall { try body(&self) }
       log?.recordSuccess(of: state.map.transactionChanges, events[counts.0...])
       state.map.endTransaction(keeping: true)
       return value

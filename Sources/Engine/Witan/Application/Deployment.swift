@@ -57,7 +57,9 @@ public struct Deployment: Sendable {
   /// peers.
   public init(_ application: some ReplicatedApplication, revision: Int? = nil) throws {
     try self.init(application, state: StateMap())
-    if let first = find(revision ?? settings.revision) { restore(try first.rules.firstState()) }
+    if let first = findRevision(revision ?? settings.revision) {
+      restore(try first.rules.firstState())
+    }
   }
 
   /// Continues with an existing state.
@@ -124,20 +126,20 @@ public struct Deployment: Sendable {
   package mutating func restore(_ state: StateMap) {
     self.state = state
     revision = state.revision
-    current = find(revision) ?? .missing
+    current = findRevision(revision) ?? .missing
     alarmProblem = state.alarmProblem
   }
 
   /// Calls one of the application's functions with a snapshot of the present state. Returns nil if
   /// the function throws.
-  private func ask<Value>(_ body: (Snapshot) throws -> Value?) -> Value? {
+  private func withSnapshot<Value>(_ body: (Snapshot) throws -> Value?) -> Value? {
     let state = current.view(of: snapshot)
-    return try? state.meter.call { try body(state) }
+    return try? state.meter.runCall { try body(state) }
   }
 
   // MARK: Revisions
 
-  private func find(_ number: Int) -> Revision? {
+  private func findRevision(_ number: Int) -> Revision? {
     revisions.first { $0.settings.revision == number }
   }
 
@@ -171,7 +173,7 @@ public struct Deployment: Sendable {
   }
 
   /// The revisions after the present one, up to that of the parameters, in order.
-  private func steps(to parameters: Parameters) -> [Revision] {
+  private func dueRevisions(under parameters: Parameters) -> [Revision] {
     revisions.reversed().filter {
       $0.settings.revision > revision && $0.settings.revision <= parameters.revision
     }
@@ -180,8 +182,8 @@ public struct Deployment: Sendable {
   /// Migrates one revision after the other. If a step is aborted, its revision doesn't take effect.
   private mutating func migrate(to parameters: Parameters, in block: BlockInput) {
     do {
-      for step in steps(to: parameters) {
-        try step.rules.takeEffect(on: &state, in: block, into: &output)
+      for step in dueRevisions(under: parameters) {
+        try step.rules.applyMigration(on: &state, in: block, into: &output)
         current = step
         revision = step.settings.revision
       }
@@ -204,13 +206,14 @@ public struct Deployment: Sendable {
   /// Whether a replica accepts a request from a client, apart from its claims.
   public func admits(_ request: Request) -> Bool {
     let rules = current.rules
-    return ask { try rules.isPaid(request, in: $0) && rules.admits(request, in: $0) } ?? false
+    return withSnapshot { try rules.isPaid(request, in: $0) && rules.admits(request, in: $0) }
+      ?? false
   }
 
   /// Whether a replica may vote for a block, apart from its claims.
-  public func validate(_ block: Block) -> Verdict {
+  public func validateExceptClaims(_ block: Block) -> Verdict {
     let rules = current.rules
-    let verdict = ask { (state) -> Verdict? in
+    let verdict = withSnapshot { (state) -> Verdict? in
       let verdict = try rules.validate(block, in: state)
       guard verdict == .valid else { return verdict }
       return try block.requests.allSatisfy { try rules.admits($0, in: state) } ? .valid : nil
@@ -293,7 +296,7 @@ public struct Deployment: Sendable {
 
   /// The time of day at which the application needs a block, even without requests.
   public var deadline: Timestamp? {
-    let times = [state.alarmDeadline, ask(current.rules.deadline)]
+    let times = [state.alarmDeadline, withSnapshot(current.rules.deadline)]
     return times.compactMap(\.self).min().map { timeScale?.unscaled($0) ?? $0 }
   }
 
@@ -303,7 +306,7 @@ public struct Deployment: Sendable {
   package var skipsReadiness = false
 
   /// The members that the application chooses in the present state, or nil if it makes no choice.
-  public var nextMembers: [Member]? { ask(current.rules.nextMembers) }
+  public var nextMembers: [Member]? { withSnapshot(current.rules.nextMembers) }
 
   // MARK: Reads
 
@@ -322,7 +325,7 @@ public struct Deployment: Sendable {
   /// Answers a question from the state of a checkpoint. That state may be older than the last
   /// migration, so this uses the revision that was in effect in it.
   func attestedAnswer(to query: [UInt8], for reader: PublicKey, in state: Snapshot) -> [UInt8]? {
-    guard let revision = find(state.map.revision) else { return nil }
+    guard let revision = findRevision(state.map.revision) else { return nil }
     return revision.rules.attestedAnswer(to: query, for: reader, in: revision.view(of: state))
   }
 

@@ -82,7 +82,7 @@ final class Meter {
   /// Runs one call of the application. If it was aborted, this throws the reason, even if the
   /// application has caught it.
   @inline(__always)
-  func call<Value>(_ body: () throws -> Value) throws -> Value {
+  func runCall<Value>(_ body: () throws -> Value) throws -> Value {
     do {
       let value = try body()
       if let fault { throw fault }

@@ -34,14 +34,14 @@ extension ReplicatedApplication {
   }
 
   private func result(in state: Snapshot, of body: () throws -> CallResult) -> CallResult {
-    do { return try state.meter.call(body) } catch { return CallResult(error, of: Failure.self) }
+    do { return try state.meter.runCall(body) } catch { return CallResult(error, of: Failure.self) }
   }
 
   private func requirePermission(for range: RowRange, of reader: PublicKey, in state: Snapshot)
     throws
   {
     guard !range.isPublic else { return }
-    let isAllowed = try state.meter.call { try? mayRead(range, by: reader, in: state) }
+    let isAllowed = try state.meter.runCall { try? mayRead(range, by: reader, in: state) }
     guard isAllowed == true else { throw Aborted.forbidden }
   }
 
@@ -87,7 +87,7 @@ extension ReplicatedApplication {
       return CallResult(rows, limit: .max)
     case .events(let cursor):
       let batch: EventBatch<Event> = try state.map.events(after: cursor) { event in
-        try meter.call { (try? mayReceive(event, by: reader, in: state)) == true }
+        try meter.runCall { (try? mayReceive(event, by: reader, in: state)) == true }
       }
       meter.count(rows: Int(batch.cursor.number - (cursor ?? batch.cursor).number))
       return CallResult(batch, limit: .max)

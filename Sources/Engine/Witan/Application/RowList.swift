@@ -35,7 +35,7 @@ package struct RowList: Codable, Sendable {
   }
 
   /// The place from which the next read of the range continues, or nil if it has no further rows.
-  package func cursor(in range: RowRange) -> RowCursor? {
+  package func nextPageCursor(in range: RowRange) -> RowCursor? {
     guard hasMore, let last = entry ?? keys.last else { return nil }
     return RowCursor(bytes: Array(last.dropFirst(range.prefix.count)))
   }

@@ -80,7 +80,7 @@ public struct RowBatch<Key: OrderedKey & Sendable, Value: Codable & Sendable>: S
 
   init(_ list: RowList, of asked: Rows<Key, Value>, at block: SequenceNumber) throws {
     rows = try zip(list.keys, list.values).map { try asked.decode($0, $1) }
-    cursor = list.cursor(in: asked.range)
+    cursor = list.nextPageCursor(in: asked.range)
     rest = cursor.map(asked.after)
     self.block = block
   }

@@ -256,7 +256,7 @@ package struct Audit: Sendable {
     where commit.statement.epoch == viewChange.statement.epoch
       && commit.statement.view < viewChange.statement.view
     {
-      guard viewChange.excuse(for: commit.statement) == nil else { continue }
+      guard viewChange.reasonToOmitLock(of: commit.statement) == nil else { continue }
       let proof = Evidence.omission(commit: commit, viewChange: viewChange)
       if isProof(proof) { return proof }
     }

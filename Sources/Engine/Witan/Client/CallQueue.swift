@@ -95,7 +95,7 @@ struct CallQueue: Sendable {
 
   /// Takes back a shared request that was never sent, so that its calls are packed anew. Returns
   /// false if it has only one call.
-  mutating func unpack() -> Bool {
+  mutating func requeueUnsentCalls() -> Bool {
     guard sent.count > 1 else { return false }
     waiting = exchange(&sent, with: [])[...] + waiting
     bytesInFlight = 0
@@ -136,7 +136,7 @@ struct CallQueue: Sendable {
       // A request without a reply was given up or refused, so its duration says nothing about how
       // long it takes to execute. If it counted as fast, requests would grow with each time-out.
       let timely =
-        reply == nil ? calls.count / 2 : timelyCount(after: calls.count, in: now - sentAt)
+        reply == nil ? calls.count / 2 : batchSize(after: calls.count, in: now - sentAt)
       limit = min(limit, max(2, timely))
     }
     return ended.filter { open.remove($0.tag) != nil }
@@ -148,7 +148,7 @@ struct CallQueue: Sendable {
   /// Without this limit, each request under overload would collect more calls than the last, until
   /// none ends before its time-out. A long request also delays other clients, because their
   /// requests can't run in the middle of it.
-  private mutating func timelyCount(after count: Int, in span: Micros) -> Int {
+  private mutating func batchSize(after count: Int, in span: Micros) -> Int {
     // Even the smallest request takes some time, for example for round trips. Keep the target at
     // twice that time or more, because smaller requests couldn't get below it.
     latency.least = min(latency.least, span)

@@ -182,13 +182,13 @@ public struct ClientEngine: Sendable {
   /// Handles events that have arrived together, so that their calls can share a request.
   public mutating func handle(_ events: [Event], at moment: Moment) {
     now = Moment(max(now.uptime, moment.uptime), timeOfDay: moment.timeOfDay)
-    for event in events { take(event) }
-    sendShared()
+    for event in events { dispatch(event) }
+    sendBatchedCalls()
   }
 
-  private mutating func take(_ event: Event) {
+  private mutating func dispatch(_ event: Event) {
     switch event {
-    case .call(let call, let tag, let timeout): begin(call, tag: tag, timeout: timeout)
+    case .call(let call, let tag, let timeout): beginCall(call, tag: tag, timeout: timeout)
     case .cancel(let tag): cancel(tag)
     case .reply(let reply, let key):
       if reply.body.outcome == .refused(.busy), members.seat(of: reply.signer) != nil {
@@ -196,7 +196,7 @@ public struct ClientEngine: Sendable {
       }
       feed(.reply(reply, provedKey: key))
     case .answer(let answer): feed(.answer(answer))
-    case .disconnected: session.repeatSoon(at: now.uptime)
+    case .disconnected: session.bringResendForward(at: now.uptime)
     case .timer: fireTimers()
     }
   }
@@ -218,16 +218,16 @@ public struct ClientEngine: Sendable {
     session.catchUp(with: other, at: now.uptime, into: &effects)
     guard !effects.isEmpty else { return }
     perform(effects)
-    sendShared()
+    sendBatchedCalls()
   }
 
   private mutating func fireTimers() {
     while let tag = timeouts.takeDue(at: now.uptime) { cancel(tag) }
-    while let tag = pauses.takeDue(at: now.uptime) { makeNextAttempt(tag) }
+    while let tag = pauses.takeDue(at: now.uptime) { attemptRead(tag) }
     while let tag = lastChances.takeDue(at: now.uptime) {
       if requests.sentTags.contains(tag) { calls[tag]?.isLate = true } else { cancel(tag) }
     }
-    repeatRefusedRequest()
+    resendRefusedRequest()
     if let due = session.timerDue, due <= now.uptime { feed(.timer) }
   }
 
@@ -238,7 +238,7 @@ public struct ClientEngine: Sendable {
   /// time-outs, this cancels all its calls instead, because a signed request can't be split. That
   /// makes room for later calls. Otherwise an overloaded network would mostly execute calls whose
   /// callers have already given up.
-  private mutating func repeatRefusedRequest() {
+  private mutating func resendRefusedRequest() {
     let busy = deliveries.takeRetries(at: now.uptime)
     guard !busy.isEmpty, let request = deliveries.request else { return }
     let open = requests.sentTags.compactMap { calls[$0] }
@@ -254,7 +254,7 @@ public struct ClientEngine: Sendable {
 
   // MARK: Calls
 
-  private mutating func begin(_ call: ClientCall, tag: UInt64, timeout: Duration?) {
+  private mutating func beginCall(_ call: ClientCall, tag: UInt64, timeout: Duration?) {
     let span = timeout.map { Micros($0) }
     let open = OpenCall(
       call: call, began: now.uptime, timeout: span, strategy: call.isRead ? ReadStrategy(call) : nil
@@ -270,7 +270,7 @@ public struct ClientEngine: Sendable {
     case .commands(let commands):
       requests.add(commands, tag: tag, isAlone: call.needsReceipt, timeout: span)
     case .approval(let change): requests.add([change.operation], tag: tag, isAlone: true)
-    case .row, .read, .events, .governance: makeNextAttempt(tag)
+    case .row, .read, .events, .governance: attemptRead(tag)
     }
   }
 
@@ -282,14 +282,14 @@ public struct ClientEngine: Sendable {
     if case .probing = session.phase, requests.isAbandoned { mayRun = false }
     _ = rows.cancel(tag)
     let unknown: ClientFailure = session.isCongested ? .busy : .unknown
-    end(
+    endCall(
       tag, .failure(open.call.isRead ? .unanswered(nil) : mayRun ? unknown : .notSent(.abandoned)))
     if let query = open.query { feed(.abandon(tag: query)) }
     if requests.isAbandoned { feed(.abandon(tag: Self.requestTag)) }
     if rows.isAbandoned { feed(.abandon(tag: Self.rowsTag)) }
   }
 
-  private mutating func end(_ tag: UInt64, _ result: Result<CallOutcome, ClientFailure>) {
+  private mutating func endCall(_ tag: UInt64, _ result: Result<CallOutcome, ClientFailure>) {
     calls[tag] = nil
     if calls.isEmpty { firstUnansweredQuery = nil }
     timeouts.remove(tag)
@@ -300,7 +300,7 @@ public struct ClientEngine: Sendable {
 
   /// Packs the waiting row reads into one fast read, and the waiting calls into one request, and
   /// sends both. Each queue sends nothing while its previous batch is still in progress.
-  private mutating func sendShared() {
+  private mutating func sendBatchedCalls() {
     if let operations = rows.nextRequest(byteLimit: 32 << 10, at: now.uptime) {
       feed(.read(tag: Self.rowsTag, question: Reading.question(for: operations), .fast()))
     }
@@ -316,7 +316,7 @@ public struct ClientEngine: Sendable {
 
   // MARK: Reads
 
-  private mutating func makeNextAttempt(_ tag: UInt64) {
+  private mutating func attemptRead(_ tag: UInt64) {
     calls[tag]?.strategy?.advance()
     guard let open = calls[tag], let strategy = open.strategy else { return }
     switch (strategy.attempt, open.call.kind, open.call.reading) {
@@ -324,30 +324,33 @@ public struct ClientEngine: Sendable {
     case (.inRequest, .row(let key), _):
       requests.add([Request.operation(reading: key, in: session.light.epoch)], tag: tag)
     case (.barrier, _, _): requests.add([ReadStrategy.barrier], tag: tag)
-    case (.fast, .governance, _): ask(Governance.question, .fast(.sameAnswer), for: tag)
-    case (.fast, _, let reading?): ask(reading.question, .fast(), for: tag)
+    case (.fast, .governance, _): startRead(Governance.question, .fast(.sameAnswer), for: tag)
+    case (.fast, _, let reading?): startRead(reading.question, .fast(), for: tag)
     case (.certified(let block), .row(let key), _):
-      ask(.rows(range: RowRange(start: key, end: key + [0]), limit: 1), since: block, for: tag)
-    case (.certified(let block), _, let reading?): ask(reading, since: block, for: tag)
-    default: pause(tag, since: open.began)
+      startRead(
+        .rows(range: RowRange(start: key, end: key + [0]), limit: 1), since: block, for: tag)
+    case (.certified(let block), _, let reading?): startRead(reading, since: block, for: tag)
+    default: scheduleNextRead(tag, since: open.began)
     }
   }
 
   /// Schedules the next attempt of a read. The pause grows with the age of the call, from 40 ms to
   /// 250 ms, because a call that polls for events may wait for days.
-  private mutating func pause(_ tag: UInt64, since began: Micros) {
+  private mutating func scheduleNextRead(_ tag: UInt64, since began: Micros) {
     let span = max(.milliseconds(40), min((now.uptime - began) / 8, .milliseconds(250)))
     pauses.add(tag, at: now.uptime + span)
   }
 
-  private mutating func ask(_ reading: Reading, since block: SequenceNumber, for tag: UInt64) {
+  private mutating func startRead(_ reading: Reading, since block: SequenceNumber, for tag: UInt64)
+  {
     let since = max(block, certified)
-    ask(
+    startRead(
       reading.question, reading.hasProof ? .certified(since: since) : .attested(since: since),
       for: tag)
   }
 
-  private mutating func ask(_ question: [UInt8], _ mode: ClientSession.Read, for tag: UInt64) {
+  private mutating func startRead(_ question: [UInt8], _ mode: ClientSession.Read, for tag: UInt64)
+  {
     lastQuery += 1
     queries[lastQuery] = tag
     calls[tag]?.query = lastQuery
@@ -355,19 +358,19 @@ public struct ClientEngine: Sendable {
   }
 
   /// Ends a call, or continues a read whose attempt has ended.
-  private mutating func conclude(
+  private mutating func endOrRetry(
     _ open: OpenCall, _ tag: UInt64, with result: Result<CallOutcome, ClientFailure>
   ) {
-    guard let strategy = open.strategy else { return end(tag, result) }
+    guard let strategy = open.strategy else { return endCall(tag, result) }
     switch result {
     case .success(let outcome) where !outcome.results.isEmpty:
       if case .certified = strategy.attempt { certified = max(certified, outcome.block) }
-      if calls[tag]?.strategy?.accept(outcome) == true { return end(tag, result) }
-      pause(tag, since: open.began)
+      if calls[tag]?.strategy?.acceptAsFinal(outcome) == true { return endCall(tag, result) }
+      scheduleNextRead(tag, since: open.began)
     case .failure(.forbidden), .failure(.notSent(.expired)),
       .failure(.notSent(.tooLarge)):
-      end(tag, result)
-    default: makeNextAttempt(tag)
+      endCall(tag, result)
+    default: attemptRead(tag)
     }
   }
 
@@ -384,7 +387,7 @@ public struct ClientEngine: Sendable {
     for effect in effects {
       switch effect {
       case .broadcast(let request):
-        let excepted = deliveries.send(
+        let excepted = deliveries.recordBroadcast(
           request, areRepliesDue: session.areRepliesDue, at: now.uptime)
         actions.append(.broadcast(.request(request), except: excepted))
       case .askAll(let query): actions.append(.broadcast(.query(query), except: []))
@@ -399,11 +402,13 @@ public struct ClientEngine: Sendable {
     }
     // Report results after all other effects. If a call has revealed a change of members, its
     // caller then learns of the new members before it gets the result.
-    for case .finished(let tag, let result) in effects { finish(tag, with: result) }
+    for case .finished(let tag, let result) in effects { distributeResults(tag, with: result) }
   }
 
   /// Gives each call its part of a reply or an answer.
-  private mutating func finish(_ sessionTag: UInt64, with result: ClientSession.Completion) {
+  private mutating func distributeResults(
+    _ sessionTag: UInt64, with result: ClientSession.Completion
+  ) {
     let bytes = try? result.get().bytes
     if bytes != nil { firstUnansweredQuery = nil }
     var parts: [(tag: UInt64, results: ArraySlice<CallResult>)] = []
@@ -411,7 +416,7 @@ public struct ClientEngine: Sendable {
       let wasRepeated = exchange(&deliveries, with: Deliveries()).wasRepeated
       // The session has learned of a lower request size limit since these calls were packed
       // together. Nothing was sent, so queue the calls again for smaller requests.
-      if case .failure(.notSent(.tooLarge)) = result, requests.unpack() { return }
+      if case .failure(.notSent(.tooLarge)) = result, requests.requeueUnsentCalls() { return }
       parts = requests.finish(reply: bytes, wasRepeated: wasRepeated, at: now.uptime)
     } else if sessionTag == Self.rowsTag {
       parts = rows.finish(reply: bytes, at: now.uptime)
@@ -433,7 +438,7 @@ public struct ClientEngine: Sendable {
           results, in: $0.block, isOrdered: sessionTag == Self.requestTag, receipt: $0.receipt,
           proof: $0.proof)
       }
-      conclude(open, tag, with: outcome)
+      endOrRetry(open, tag, with: outcome)
     }
   }
 }

@@ -20,7 +20,7 @@ struct ClientPacing: Sendable {
   init(_ options: ClientSettings) { self.options = options }
 
   /// Resets the back-off before a new request or probe is first sent.
-  mutating func begin() {
+  mutating func resetBackoff() {
     isRepeated = false
     unansweredRepetitions = 0
   }
@@ -47,7 +47,7 @@ struct ClientPacing: Sendable {
   }
 
   /// The time to wait once there is a sign that a message or its answer was lost.
-  var waitAfterLoss: Micros { wait(after: unansweredRepetitions) }
+  var waitAfterLoss: Micros { backoff(after: unansweredRepetitions) }
 
   mutating func recordTimeout(heard: VotingPower) {
     isRepeated = true
@@ -62,10 +62,10 @@ struct ClientPacing: Sendable {
   mutating func recordAnswered(isProbe: Bool, at now: Micros) {
     let time = now - sentAt
     if isProbe { latest.probe = time } else { latest.request = time }
-    if !isRepeated { record(time) }
+    if !isRepeated { recordRoundTrip(time) }
   }
 
-  private mutating func record(_ sample: Micros) {
+  private mutating func recordRoundTrip(_ sample: Micros) {
     guard let smoothed else {
       self.smoothed = sample
       deviation = sample / 2
@@ -77,7 +77,7 @@ struct ClientPacing: Sendable {
   }
 
   /// The time to wait after a number of unsuccessful repetitions.
-  func wait(after repetitions: UInt64) -> Micros {
+  func backoff(after repetitions: UInt64) -> Micros {
     let base =
       smoothed.map { max(Micros(options.minimumTimeout), $0 * 2 + deviation * 4) }
       ?? Micros(options.timeout)

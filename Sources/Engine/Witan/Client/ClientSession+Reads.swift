@@ -52,7 +52,7 @@ extension ClientSession {
 
   // MARK: Beginning
 
-  mutating func begin(
+  mutating func beginRead(
     _ read: Read, tag: UInt64, question: [UInt8], into effects: inout [Effect]
   ) {
     if let objection = objection(toQuestion: question) {
@@ -62,7 +62,7 @@ extension ClientSession {
     switch read {
     case .fast(let agreement):
       let pending = PendingRead(
-        tag: tag, query: query(.fast, question),
+        tag: tag, query: makeQuery(.fast, question),
         kind: .fast(agreement, MemberTally(peers: members.count)),
         seen: max(executed.known, light.latest?.sequence ?? 0), askedAt: now)
       effects.append(.askAll(pending.query))
@@ -72,16 +72,17 @@ extension ClientSession {
       let answers = Attestations(peers: members.count, repeatsAt: now)
       reads.append(
         PendingRead(
-          tag: tag, query: query(.attested(since: since), question), kind: .attested(answers),
+          tag: tag, query: makeQuery(.attested(since: since), question), kind: .attested(answers),
           askedAt: now))
-      ask(for: answers, readAt: reads.count - 1, into: &effects)
+      sendAttestedQuery(for: answers, readAt: reads.count - 1, into: &effects)
     case .certified(let since):
       // Never accept an older state than the latest certified one that the session has seen, so
       // that certified reads don't go back in time.
       let since = max(since, light.latest?.sequence ?? 0)
       reads.append(
-        PendingRead(tag: tag, query: query(.certified(since: since), question), kind: .certified))
-      askNext(at: reads.count - 1, into: &effects)
+        PendingRead(
+          tag: tag, query: makeQuery(.certified(since: since), question), kind: .certified))
+      sendQueryToNextMember(at: reads.count - 1, into: &effects)
     }
   }
 
@@ -92,7 +93,7 @@ extension ClientSession {
     return reads.count - own < options.readLimit ? nil : .queueFull
   }
 
-  private mutating func query(_ mode: Query.Mode, _ question: [UInt8]) -> Query {
+  private mutating func makeQuery(_ mode: Query.Mode, _ question: [UInt8]) -> Query {
     queryNumber &+= 1
     // Regularly forget which members were slow. Otherwise the client could end up asking only a
     // faulty member, which answers quickly but from old states.
@@ -104,20 +105,20 @@ extension ClientSession {
 
   private mutating func setDeadline(ofReadAt index: Int) {
     let rounds = reads[index].attempts / UInt64(max(1, members.count))
-    reads[index].deadline = now + pacing.wait(after: rounds)
+    reads[index].deadline = now + pacing.backoff(after: rounds)
   }
 
   mutating func timeOut(readAt index: Int, into effects: inout [Effect]) {
     switch reads[index].kind {
     case .fast:
       giveUp(readAt: index, into: &effects)
-      followEpochsIfUnconfirmed(into: &effects)
+      sendLineageQueryIfNoQuorum(into: &effects)
     case .attested(let answers):
-      ask(for: answers, readAt: index, into: &effects)
-      if now >= answers.repeatsAt { followEpochsIfUnconfirmed(into: &effects) }
+      sendAttestedQuery(for: answers, readAt: index, into: &effects)
+      if now >= answers.repeatsAt { sendLineageQueryIfNoQuorum(into: &effects) }
     case .certified, .lineage:
       if let asked = reads[index].asked { slowMembers.insert(asked) }
-      askNext(at: index, into: &effects)
+      sendQueryToNextMember(at: index, into: &effects)
     }
   }
 
@@ -125,7 +126,7 @@ extension ClientSession {
     readAt index: Int, _ completion: Completion, into effects: inout [Effect]
   ) {
     let read = reads.remove(at: index)
-    if read.needsQuorum, case .success = completion { confirmMembers(askedAt: read.askedAt) }
+    if read.needsQuorum, case .success = completion { renewTrustingPeriod(askedAt: read.askedAt) }
     if !read.isLineage { effects.append(.finished(tag: read.tag, completion)) }
   }
 
@@ -137,22 +138,23 @@ extension ClientSession {
 
   // MARK: Answers
 
-  mutating func receive(_ answer: Answer, into effects: inout [Effect]) {
+  mutating func onAnswer(_ answer: Answer, into effects: inout [Effect]) {
     guard answer.body.client == signer.publicKey else { return }
     guard let index = reads.firstIndex(where: { $0.query.digest == answer.body.query }) else {
       // The read has already ended, but its answer may still reveal a change of members, so follow
       // its lineage. If the network has become slower, all answers arrive late like this. The
       // time-outs adapt only to replies of the present members, so the session must be able to
       // learn those members from a late answer.
-      if followLineage(of: answer, into: &effects) { enteredEpoch(into: &effects) }
+      if verifyAndAdoptLineage(of: answer, into: &effects) { adoptLatestMembers(into: &effects) }
       return
     }
     switch reads[index].kind {
     case .fast(let agreement, let tally):
-      count(answer, readAt: index, agreement, tally, into: &effects)
-    case .attested(let answers): count(answer, readAt: index, among: answers, into: &effects)
-    case .certified: receiveCertified(answer, readAt: index, into: &effects)
-    case .lineage: receiveLineage(answer, readAt: index, into: &effects)
+      countFastAnswer(answer, readAt: index, agreement, tally, into: &effects)
+    case .attested(let answers):
+      countAttestedAnswer(answer, readAt: index, among: answers, into: &effects)
+    case .certified: onCertifiedAnswer(answer, readAt: index, into: &effects)
+    case .lineage: onLineageAnswer(answer, readAt: index, into: &effects)
     }
   }
 
@@ -165,7 +167,7 @@ extension ClientSession {
     // could be checked.
     guard answer.body.certification == nil, answer.body.lineage.isEmpty else { return nil }
     guard statement.epoch == light.epoch else {
-      if statement.epoch > light.epoch { followEpochs(asking: answer.signer, into: &effects) }
+      if statement.epoch > light.epoch { sendLineageQuery(to: answer.signer, into: &effects) }
       return nil
     }
     let verified: Verified<Answer>
@@ -190,7 +192,7 @@ extension ClientSession {
   ///
   /// An answer doesn't count if it comes from an older state than one that the session had seen
   /// when the read began. New members may give such answers, because they may not have a state yet.
-  private mutating func count(
+  private mutating func countFastAnswer(
     _ answer: Answer, readAt index: Int, _ agreement: Agreement,
     _ tally: MemberTally<AnswerContent>, into effects: inout [Effect]
   ) {
@@ -218,7 +220,8 @@ extension ClientSession {
       finish(readAt: index, .failure(.forbidden), into: &effects)
     } else {
       if agreement == .sameState {
-        askThoseBehind(after: answer, readAt: index, heard: tally.heard, into: &effects)
+        resendQueryToLaggingMembers(
+          after: answer, readAt: index, heard: tally.heard, into: &effects)
       }
       if !tally.canAgree(members.quorum), reads[index].askedAgain.isEmpty {
         giveUp(readAt: index, into: &effects)
@@ -230,7 +233,7 @@ extension ClientSession {
   /// from an older block again, a limited number of times. Under load, replicas differ for a moment
   /// after each block, so their next answers may agree. Waiting for the silent members instead
   /// could take a whole time-out, because they may be down.
-  private mutating func askThoseBehind(
+  private mutating func resendQueryToLaggingMembers(
     after answer: Answer, readAt index: Int, heard: VotingPower, into effects: inout [Effect]
   ) {
     var read = reads[index]
@@ -266,7 +269,7 @@ extension ClientSession {
 
   // MARK: Attested reads
 
-  private mutating func ask(
+  private mutating func sendAttestedQuery(
     for answers: Attestations, readAt index: Int, into effects: inout [Effect]
   ) {
     var answers = answers
@@ -275,7 +278,7 @@ extension ClientSession {
       effects.append(.askAll(reads[index].query))
       // Wait at least the initial time-out before asking all members again. The adaptive time-out
       // is measured on requests, and a long answer may take more time than a reply.
-      answers.repeatsAt = now + max(Micros(options.timeout), pacing.wait(after: 0))
+      answers.repeatsAt = now + max(Micros(options.timeout), pacing.backoff(after: 0))
     } else {
       for seat in answered { effects.append(.ask(reads[index].query, members[seat].id)) }
     }
@@ -288,7 +291,7 @@ extension ClientSession {
   ///
   /// Fewer than a quorum, such as f + 1, wouldn't be enough. A faulty member and one stolen key of
   /// a former member could then deceive a client that knows only an earlier epoch.
-  private mutating func count(
+  private mutating func countAttestedAnswer(
     _ answer: Answer, readAt index: Int, among answers: Attestations, into effects: inout [Effect]
   ) {
     guard let seat = verifySigner(of: answer, into: &effects) else { return }
@@ -320,7 +323,7 @@ extension ClientSession {
 
   /// Sends a certified read, or a query for epoch changes, to the next member. Gives up when every
   /// member has been asked the permitted number of times.
-  private mutating func askNext(at index: Int, into effects: inout [Effect]) {
+  private mutating func sendQueryToNextMember(at index: Int, into effects: inout [Effect]) {
     let count = UInt64(members.count)
     let rounds = reads[index].isLineage ? 1 : options.readRounds
     guard reads[index].attempts < rounds.multipliedClamped(by: count) else {
@@ -339,22 +342,26 @@ extension ClientSession {
         order.filter { !slowMembers.contains($0) } + order.filter(slowMembers.contains)
     }
     reads[index].attempts += 1
-    ask(reads[index].unasked.removeFirst(), at: index, into: &effects)
+    sendQuery(to: reads[index].unasked.removeFirst(), at: index, into: &effects)
   }
 
-  private mutating func ask(_ replica: ReplicaID, at index: Int, into effects: inout [Effect]) {
+  private mutating func sendQuery(
+    to replica: ReplicaID, at index: Int, into effects: inout [Effect]
+  ) {
     reads[index].asked = replica
     reads[index].askedAt = now
     effects.append(.ask(reads[index].query, replica))
     setDeadline(ofReadAt: index)
   }
 
-  private mutating func receiveCertified(
+  private mutating func onCertifiedAnswer(
     _ answer: Answer, readAt index: Int, into effects: inout [Effect]
   ) {
     let known = light.epoch
     let query = reads[index].query
-    if answer.signer == reads[index].asked, now - reads[index].askedAt > pacing.wait(after: 0) / 4 {
+    if answer.signer == reads[index].asked,
+      now - reads[index].askedAt > pacing.backoff(after: 0) / 4
+    {
       slowMembers.insert(answer.signer)
     }
     let fault: LightClient.Fault
@@ -371,13 +378,13 @@ extension ClientSession {
       }
       let result = Success(bytes: bytes, block: answer.statement.sequence, proof: proof)
       finish(readAt: index, .success(result), into: &effects)
-      if light.epoch > known { enteredEpoch(into: &effects) }
+      if light.epoch > known { adoptLatestMembers(into: &effects) }
       return
     } catch { fault = error }
-    if light.epoch > known { enteredEpoch(into: &effects) }
+    if light.epoch > known { adoptLatestMembers(into: &effects) }
     guard let index = reads.firstIndex(where: { $0.query.number == query.number }) else { return }
     if case .ahead = fault, light.epoch > known {
-      askFurther(answer.signer, at: index, into: &effects)
+      resendQueryForLatestEpoch(to: answer.signer, at: index, into: &effects)
       return
     }
     switch fault {
@@ -390,16 +397,16 @@ extension ClientSession {
     }
     // Move on to the next member only if the unusable answer came from the member that was asked.
     // Any replica can send an unsolicited answer, and could otherwise use up the read's attempts.
-    if answer.signer == reads[index].asked { askNext(at: index, into: &effects) }
+    if answer.signer == reads[index].asked { sendQueryToNextMember(at: index, into: &effects) }
   }
 
   /// Repeats a read at the same replica, with a new query that names the latest known epoch. An
   /// answer carries a limited number of epoch changes, so catching up can take several queries.
-  private mutating func askFurther(
-    _ replica: ReplicaID, at index: Int, into effects: inout [Effect]
+  private mutating func resendQueryForLatestEpoch(
+    to replica: ReplicaID, at index: Int, into effects: inout [Effect]
   ) {
-    reads[index].query = query(reads[index].query.mode, reads[index].query.content)
-    ask(replica, at: index, into: &effects)
+    reads[index].query = makeQuery(reads[index].query.mode, reads[index].query.content)
+    sendQuery(to: replica, at: index, into: &effects)
   }
 
   // MARK: Following the epochs
@@ -413,27 +420,29 @@ extension ClientSession {
   /// The session doesn't ask sooner, because a network under load still answers occasionally, and
   /// more queries would add to the load. For the same reason, one session asks on behalf of all
   /// sessions that share its connections.
-  mutating func followEpochsIfUnconfirmed(into effects: inout [Effect]) {
+  mutating func sendLineageQueryIfNoQuorum(into effects: inout [Effect]) {
     let checkedAt = max(confirmedAt ?? origin ?? now, othersCheckedMembersAt ?? 0)
     guard now - checkedAt > Self.silenceBeforeFollowing else { return }
     askedForEpochsAt = now
-    followEpochs(asking: members[Seat(Int(queryNumber % UInt64(members.count)))].id, into: &effects)
+    sendLineageQuery(to: members[Seat(Int(queryNumber % UInt64(members.count)))].id, into: &effects)
   }
 
   /// Asks a replica for the changes of members after the latest known epoch. A faulty replica can
   /// trigger this by naming an invented epoch, so it is rate-limited: there is only one such query
   /// at a time, with a pause between queries.
-  mutating func followEpochs(asking replica: ReplicaID, into effects: inout [Effect]) {
+  mutating func sendLineageQuery(to replica: ReplicaID, into effects: inout [Effect]) {
     guard now >= followsAgainAt, !reads.contains(where: { $0.isLineage }) else { return }
-    followsAgainAt = now + pacing.wait(after: 0)
+    followsAgainAt = now + pacing.backoff(after: 0)
     reads.append(
-      PendingRead(tag: 0, query: query(.certified(since: 0), []), kind: .lineage))
-    ask(replica, at: reads.count - 1, into: &effects)
+      PendingRead(tag: 0, query: makeQuery(.certified(since: 0), []), kind: .lineage))
+    sendQuery(to: replica, at: reads.count - 1, into: &effects)
   }
 
   /// Verifies and applies the epoch changes in an answer. Returns whether they led to a later
   /// epoch.
-  private mutating func followLineage(of answer: Answer, into effects: inout [Effect]) -> Bool {
+  private mutating func verifyAndAdoptLineage(of answer: Answer, into effects: inout [Effect])
+    -> Bool
+  {
     let known = light.epoch
     do throws(LightClient.Fault) {
       try light.follow(answer.body.lineage)
@@ -443,17 +452,17 @@ extension ClientSession {
     return light.epoch > known
   }
 
-  private mutating func receiveLineage(
+  private mutating func onLineageAnswer(
     _ answer: Answer, readAt index: Int, into effects: inout [Effect]
   ) {
-    guard followLineage(of: answer, into: &effects) else {
-      if answer.signer == reads[index].asked { askNext(at: index, into: &effects) }
+    guard verifyAndAdoptLineage(of: answer, into: &effects) else {
+      if answer.signer == reads[index].asked { sendQueryToNextMember(at: index, into: &effects) }
       return
     }
     // The answer may have had only some of the epoch changes. Lift the rate limit, so that the next
     // reply from an unknown epoch starts another query at once.
     followsAgainAt = now
     reads.remove(at: index)
-    enteredEpoch(into: &effects)
+    adoptLatestMembers(into: &effects)
   }
 }

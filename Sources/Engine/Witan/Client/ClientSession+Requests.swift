@@ -13,9 +13,9 @@ extension ClientSession {
     if let objection = objection(to: bundle.operations) {
       return effects.append(.finished(tag: bundle.tag, .failure(.notSent(objection))))
     }
-    pacing.begin()
+    pacing.resetBackoff()
     if isNumberChecked, let confirmedAt, now - confirmedAt <= Micros(options.probeInterval) {
-      sign(bundle, into: &effects)
+      signAndSendRequest(bundle, into: &effects)
     } else {
       executed.forget()
       lastNumbers = [:]
@@ -56,7 +56,7 @@ extension ClientSession {
 
   // MARK: Sending
 
-  private mutating func sign(_ bundle: Bundle, into effects: inout [Effect]) {
+  private mutating func signAndSendRequest(_ bundle: Bundle, into effects: inout [Effect]) {
     guard Request.footprint(of: bundle.operations) <= parameters.requestByteLimit else {
       return finish(bundle, .failure(.notSent(.tooLarge)), into: &effects)
     }
@@ -68,7 +68,7 @@ extension ClientSession {
       operations: bundle.operations, signer: signer, chain: light.verifier.chain)
     phase = .requesting(
       Outstanding(bundle: bundle, tally: ReplyTally(for: request, among: members, in: light.epoch)))
-    pacing.begin()
+    pacing.resetBackoff()
     sendRequest(into: &effects)
   }
 
@@ -87,7 +87,7 @@ extension ClientSession {
 
   /// Brings the next retransmission forward. Call this on a sign that the request or its replies
   /// were lost, such as a broken connection.
-  mutating func repeatSoon(at now: Micros) {
+  mutating func bringResendForward(at now: Micros) {
     let soon = now + pacing.waitAfterLoss
     repeatsAt = repeatsAt.map { min($0, soon) }
   }
@@ -100,11 +100,11 @@ extension ClientSession {
     awaited.map(reply.body.answers) ?? false
   }
 
-  mutating func receive(_ reply: Reply, provedKey: PublicKey?, into effects: inout [Effect]) {
+  mutating func onReply(_ reply: Reply, provedKey: PublicKey?, into effects: inout [Effect]) {
     guard awaits(reply) else { return }
     guard reply.statement.epoch == light.epoch else {
       if reply.statement.epoch > light.epoch {
-        followEpochs(asking: reply.signer, into: &effects)
+        sendLineageQuery(to: reply.signer, into: &effects)
       }
       return
     }
@@ -115,14 +115,14 @@ extension ClientSession {
       provedKey = nil
     }
     do throws(Rejection) {
-      receive(try light.verifier.verify(reply, provedKey: provedKey), into: &effects)
+      onVerifiedReply(try light.verifier.verify(reply, provedKey: provedKey), into: &effects)
     } catch { effects.append(.report(reply.signer, .answer(error))) }
   }
 
-  private mutating func receive(_ reply: Verified<Reply>, into effects: inout [Effect]) {
+  private mutating func onVerifiedReply(_ reply: Verified<Reply>, into effects: inout [Effect]) {
     guard let seat = reply.seat else { return }
     let wereDue = areRepliesDue
-    defer { if areRepliesDue, !wereDue { repeatSoon(at: now) } }
+    defer { if areRepliesDue, !wereDue { bringResendForward(at: now) } }
     executed.record(reply.value.statement.sequence, of: seat, members: members)
     switch phase {
     case .idle: return
@@ -136,9 +136,9 @@ extension ClientSession {
       isNumberChecked = true
       pacing.recordAnswered(isProbe: true, at: now)
       confirmedAt = now
-      sign(bundle, into: &effects)
+      signAndSendRequest(bundle, into: &effects)
     case .requesting(let outstanding):
-      count(reply, for: outstanding, into: &effects)
+      countReply(reply, for: outstanding, into: &effects)
     }
   }
 
@@ -169,7 +169,7 @@ extension ClientSession {
     }
   }
 
-  private mutating func count(
+  private mutating func countReply(
     _ reply: Verified<Reply>, for outstanding: Outstanding, into effects: inout [Effect]
   ) {
     var outstanding = outstanding
@@ -182,12 +182,12 @@ extension ClientSession {
       let needsReceipt = outstanding.bundle.needsReceipt
       let receipt =
         needsReceipt ? outstanding.tally.receipt(for: content, lineage: light.lineage) : nil
-      ran(outstanding.bundle, outcome, at: sequence, receipt: receipt, into: &effects)
+      finishExecuted(outstanding.bundle, outcome, at: sequence, receipt: receipt, into: &effects)
     case .expired where includesCorrect:
       // The request has expired without being executed, and so never will be. Sign it again with a
       // later expiry and the same number.
       confirmedAt = now
-      sign(outstanding.bundle, into: &effects)
+      signAndSendRequest(outstanding.bundle, into: &effects)
     case .forgotten where includesCorrect:
       finish(outstanding.bundle, .failure(.unknown), into: &effects)
     case .refused(.stale) where includesCorrect:
@@ -225,13 +225,13 @@ extension ClientSession {
       ? .refuted(reason: reason ?? "a claim is refuted") : .declined(reason: reason ?? "")
   }
 
-  private mutating func ran(
+  private mutating func finishExecuted(
     _ bundle: Bundle, _ outcome: Outcome, at sequence: SequenceNumber, receipt: Receipt?,
     into effects: inout [Effect]
   ) {
     executed.raise(to: sequence)
     confirmedAt = now
-    confirmMembers(askedAt: pacing.sentAt)
+    renewTrustingPeriod(askedAt: pacing.sentAt)
     pacing.recordAnswered(isProbe: false, at: now)
     switch outcome {
     case .result(let bytes):

@@ -158,22 +158,22 @@ package struct ClientSession: Sendable {
     self.now = max(self.now, now)
     light.timeOfDay = startedAt + Duration(self.now - (origin ?? self.now))
     origin = origin ?? self.now
-    guard !light.isExpired else { return expire(input, into: &effects) }
+    guard !light.isExpired else { return handleAfterTrustingPeriod(input, into: &effects) }
     switch input {
     case .submit(let tag, let operations, let needsReceipt):
       submit(Bundle(tag: tag, operations: operations, needsReceipt: needsReceipt), into: &effects)
     case .read(let tag, let question, let read):
-      begin(read, tag: tag, question: question, into: &effects)
+      beginRead(read, tag: tag, question: question, into: &effects)
     case .abandon(let tag): abandon(tag, into: &effects)
-    case .reply(let reply, let key): receive(reply, provedKey: key, into: &effects)
-    case .answer(let answer): receive(answer, into: &effects)
+    case .reply(let reply, let key): onReply(reply, provedKey: key, into: &effects)
+    case .answer(let answer): onAnswer(answer, into: &effects)
     case .timer: handleTimeouts(into: &effects)
     }
   }
 
   /// Handles an input after the trusting period has run out, so that the known members are no
   /// longer trusted. Everything in progress ends, and new requests and reads fail as expired.
-  private mutating func expire(_ input: Input, into effects: inout [Effect]) {
+  private mutating func handleAfterTrustingPeriod(_ input: Input, into effects: inout [Effect]) {
     for tag in tags { abandon(tag, into: &effects) }
     reads.removeAll(where: \.isLineage)
     switch input {
@@ -193,7 +193,7 @@ package struct ClientSession: Sendable {
     guard let repeatsAt, repeatsAt <= now else { return }
     pacing.recordTimeout(heard: heard)
     sendRequest(into: &effects)
-    followEpochsIfUnconfirmed(into: &effects)
+    sendLineageQueryIfNoQuorum(into: &effects)
   }
 
   /// The voting power of the members that have answered the current request.
@@ -212,7 +212,7 @@ package struct ClientSession: Sendable {
 
   /// Renews the trusting period after a quorum has answered: the answers show that these members
   /// were still in office at `askedAt`, when the session asked them.
-  mutating func confirmMembers(askedAt: Micros) {
+  mutating func renewTrustingPeriod(askedAt: Micros) {
     light.confirm(at: light.timeOfDay - Duration(now - askedAt))
   }
 
@@ -223,13 +223,13 @@ package struct ClientSession: Sendable {
     self.now = max(self.now, now)
     let before = light.epoch
     light.catchUp(with: other)
-    if light.epoch > before { enteredEpoch(into: &effects) }
+    if light.epoch > before { adoptLatestMembers(into: &effects) }
   }
 
   /// Switches to the members of the latest known epoch. Responses of the former members no longer
   /// count, so this discards them, gives up reads that need a quorum, and sends the present request
   /// to the new members.
-  mutating func enteredEpoch(into effects: inout [Effect]) {
+  mutating func adoptLatestMembers(into effects: inout [Effect]) {
     guard let members = light.verifier.members(of: light.epoch) else { return }
     self.members = members
     effects.append(.enteredEpoch(light.epoch, members))

@@ -15,7 +15,8 @@ struct Deliveries: Sendable {
 
   /// Records that a request is being broadcast, for the first time or again. Returns the members to
   /// leave out, because they are busy or have just got another copy.
-  mutating func send(_ new: Request, areRepliesDue: Bool, at now: Micros) -> [ReplicaID] {
+  mutating func recordBroadcast(_ new: Request, areRepliesDue: Bool, at now: Micros) -> [ReplicaID]
+  {
     if request != new {
       self = Deliveries(request: new)
     } else if !areRepliesDue {

@@ -38,7 +38,7 @@ package struct NodeChoice<Client: Hashable & Sendable>: Sendable {
   }
 
   /// Moves on to the next node, if this is the present one.
-  package mutating func leave(_ node: ReplicaID) {
+  package mutating func switchAway(from node: ReplicaID) {
     if node == current { index = (index + 1) % nodes.count }
   }
 

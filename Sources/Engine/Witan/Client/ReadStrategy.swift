@@ -64,7 +64,7 @@ struct ReadStrategy: Sendable {
   }
 
   /// Whether the result of the present attempt ends the read. Otherwise the read pauses.
-  mutating func accept(_ outcome: CallOutcome) -> Bool {
+  mutating func acceptAsFinal(_ outcome: CallOutcome) -> Bool {
     switch exchange(&attempt, with: .pause) {
     case .inRequest where Self.isWithoutRow(outcome), .barrier:
       least = outcome.block

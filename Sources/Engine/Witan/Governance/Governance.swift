@@ -183,7 +183,7 @@ public struct Governance: Hashable, Codable, Sendable {
   /// If the next step of the pending change is ready, plans the end of the epoch for the first
   /// multiple of the checkpoint interval that is at least a window ahead. An end that is already
   /// planned never moves, because replicas rely on it to know how far they may vote.
-  mutating func plan(at sequence: SequenceNumber) {
+  mutating func planEndOfEpoch(at sequence: SequenceNumber) {
     guard plannedEnd == 0, nextStep != nil else { return }
     let interval = parameters.checkpointInterval
     let latest = sequence.advanced(by: parameters.window + interval - 1)
@@ -192,7 +192,7 @@ public struct Governance: Hashable, Codable, Sendable {
 
   /// Called at a sequence number at which the epoch may end. Takes the next step of the pending
   /// change if that step is ready, and plans the following one.
-  mutating func reachEnd(at sequence: SequenceNumber) {
+  mutating func endEpochIfDue(at sequence: SequenceNumber) {
     if let step = nextStep {
       let changed = step.parameters == parameters ? members.parameters : step.parameters
       if step.members != members.members || changed != members.parameters {
@@ -210,7 +210,7 @@ public struct Governance: Hashable, Codable, Sendable {
       hasChanged = true
     }
     plannedEnd = 0
-    plan(at: sequence)
+    planEndOfEpoch(at: sequence)
   }
 
   /// Makes the members that the application has named the pending ones.
@@ -219,26 +219,26 @@ public struct Governance: Hashable, Codable, Sendable {
   /// last change yet. The same choice counts only once in a row, or repeating it would undo an
   /// approved change, such as the replacement of a stolen key. Members that can't form an epoch are
   /// ignored, equally by all replicas (F41).
-  mutating func choose(
+  mutating func setPendingMembers(
     _ named: [Member], at sequence: SequenceNumber
   ) throws(ImpossibleMembership) {
     let digest = SHA256.hash(named.flatMap(\.encoded))
     guard digest != choice, !hasChanged, isChoicePending || pending == nil else { return }
     choice = digest
     var changed = self
-    try changed.prepare(named, under: pending?.parameters ?? parameters)
+    try changed.setPending(named, under: pending?.parameters ?? parameters)
     changed.isChoicePending = changed.pending?.members != nil
     // Keep the readiness reports of members that are still named. The application's stakes may
     // change faster than nodes can report, so starting over each time could delay the change for
     // ever.
     if changed.isChoicePending { changed.ready = ready.filter(named.map(\.key).contains) }
     self = changed
-    plan(at: sequence)
+    planEndOfEpoch(at: sequence)
   }
 
   /// Installs the named members at once, without waiting until they are ready. Only scripted tests
   /// use this: see `Deployment.skipsReadiness`.
-  mutating func seatAtOnce(_ named: [Member]) throws(ImpossibleMembership) {
+  mutating func installMembersAtOnce(_ named: [Member]) throws(ImpossibleMembership) {
     guard try Membership(named).members != members.members else { return }
     members = try members.successor(named, parameters: members.parameters)
     removeSeatedFollowers()
@@ -255,7 +255,7 @@ public struct Governance: Hashable, Codable, Sendable {
   }
 
   /// Makes these members and parameters the pending ones.
-  private mutating func prepare(
+  private mutating func setPending(
     _ next: [Member], under settings: Parameters
   ) throws(ImpossibleMembership) {
     let before = pending
@@ -400,7 +400,7 @@ public struct Governance: Hashable, Codable, Sendable {
     case .permit, .revoke: return
     }
     let before = pending
-    do { try prepare(next, under: settings) } catch { throw Refused("\(error)") }
+    do { try setPending(next, under: settings) } catch { throw Refused("\(error)") }
     guard pending != before else { throw .idle }
     guard pending?.members != before?.members else { return }
     isChoicePending = false

@@ -17,7 +17,7 @@ extension SessionTable {
   }
 
   /// Executes a directive, and returns its result.
-  mutating func follow(_ request: Request, in header: BlockHeader) -> [UInt8] {
+  mutating func executeDirective(_ request: Request, in header: BlockHeader) -> [UInt8] {
     var approval = Approval.refused(reason: "the replicas can't decode it")
     switch request.directive {
     case .approve(.permit(let keys)) where keys.allSatisfy(isListed),
@@ -32,24 +32,26 @@ extension SessionTable {
       approval = .counted
     case nil: break
     }
-    governance.plan(at: header.height)
+    governance.planEndOfEpoch(at: header.height)
     saveGovernance()
     return (try? CBOR.encode(approval)) ?? []
   }
 
   /// Called at each checkpoint. Ends the epoch if a change is due, and makes the members that the
   /// application has `named` the pending ones.
-  mutating func reachEnd(
+  mutating func endEpochIfDue(
     after execution: Execution, named: [Member]?, skipsReadiness: Bool
   ) throws(ImpossibleMembership) {
     let mayEnd = execution.mayEndEpoch || execution.sequence == governance.plannedEnd
     guard mayEnd || named != nil else { return }
     let before = governance
     defer { if governance != before { saveGovernance() } }
-    if mayEnd { governance.reachEnd(at: execution.sequence) }
+    if mayEnd { governance.endEpochIfDue(at: execution.sequence) }
     guard let named else { return }
-    guard skipsReadiness else { return try governance.choose(named, at: execution.sequence) }
-    if execution.mayEndEpoch { try governance.seatAtOnce(named) }
+    guard skipsReadiness else {
+      return try governance.setPendingMembers(named, at: execution.sequence)
+    }
+    if execution.mayEndEpoch { try governance.installMembersAtOnce(named) }
   }
 
   mutating func saveGovernance() {

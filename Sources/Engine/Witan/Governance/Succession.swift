@@ -218,7 +218,7 @@ public struct Succession {
       let plan = ExecutionPlan(block, &sessions)
       _ = plan.finish(with: hosted.execute(plan.execution), &sessions)
       let named = plan.execution.asksForMembers ? hosted.latest.nextMembers : nil
-      try? sessions.reachEnd(
+      try? sessions.endEpochIfDue(
         after: plan.execution, named: named, skipsReadiness: application.skipsReadiness)
     }
     let governance = sessions.governance

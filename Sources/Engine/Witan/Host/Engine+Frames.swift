@@ -12,7 +12,7 @@ extension Engine {
 
   var isDiskHanging: Bool { disk.isHanging(at: now.uptime) }
 
-  mutating func receive(_ frame: [UInt8], from source: FrameSource) {
+  mutating func enqueueFrame(_ frame: [UInt8], from source: FrameSource) {
     let sender: Sender
     switch source {
     case .client(let connection):
@@ -21,7 +21,7 @@ extension Engine {
     case .replica(let id): sender = .replica(id)
     }
     statistics.recordFrame(of: frame.count, from: sender, at: now.uptime)
-    guard admits(frame, from: source) else { return statistics.droppedFrames += 1 }
+    guard admitFrame(frame, from: source) else { return statistics.droppedFrames += 1 }
     let limits = AdmissionLimits(members: replica.members.count, parameters: replica.parameters)
     for lost in inbox.add(frame, from: source, of: sender, among: replica.members, within: limits) {
       statistics.droppedFrames += 1
@@ -30,24 +30,24 @@ extension Engine {
     }
   }
 
-  private mutating func admits(_ frame: [UInt8], from source: FrameSource) -> Bool {
+  private mutating func admitFrame(_ frame: [UInt8], from source: FrameSource) -> Bool {
     guard case .replica(let peer) = source else { return true }
     guard !isStalled else { return false }
     guard let direction = Feed.direction(of: frame) else { return true }
     let now = now.uptime
-    return withReplica { $0.admits(direction, bytes: frame.count, from: peer, at: now) }
+    return withReplica { $0.takeTokensForFeed(direction, bytes: frame.count, from: peer, at: now) }
   }
 
-  mutating func receive(_ checked: Checked) {
+  mutating func onCheckedFrame(_ checked: Checked) {
     let label = checked.label
     inbox.finish(label)
     switch (checked.result, label.source) {
     case (.message(let message), _):
-      if !message.isRelayed { record(message.value, of: label.sender) }
-      receive(message, from: label.sender)
+      if !message.isRelayed { recordStatistics(message.value, of: label.sender) }
+      onMessage(message, from: label.sender)
     case (.request(let request), .client(let connection)):
-      receive(request.value, over: connection, from: label.sender)
-    case (.query(let query), .client(let connection)): receive(query.value, from: connection)
+      onClientRequest(request.value, over: connection, from: label.sender)
+    case (.query(let query), .client(let connection)): enqueueQuery(query.value, from: connection)
     case (.refused(let rejection, let kind, let signer), _):
       if rejection.blamesConnection {
         statistics[label.sender].invalidBytes &+= UInt64(max(1_024, label.bytes))
@@ -58,7 +58,7 @@ extension Engine {
     }
   }
 
-  private mutating func record(_ message: Message, of member: Sender) {
+  private mutating func recordStatistics(_ message: Message, of member: Sender) {
     switch message {
     case .prePrepare, .compactPrePrepare, .prepare, .commit, .checkpoint:
       statistics[member].lastVote = now.timeOfDay

@@ -10,7 +10,7 @@ extension Engine {
 
   /// Returns the form in which a message is broadcast. A pre-prepare is compacted if that saves at
   /// least `digestThreshold` bytes, and any other message is returned unchanged.
-  mutating func compacted(_ message: Message) -> Message {
+  mutating func compactIfLarge(_ message: Message) -> Message {
     guard case .prePrepare(let proposal) = message,
       proposal.body.footprint >= replica.parameters.digestThreshold
     else { return message }
@@ -24,11 +24,12 @@ extension Engine {
 
   // MARK: Backups
 
-  mutating func receive(_ proposal: Sealed<CompactBlock>, as message: Verified<Message>) {
+  mutating func onCompactPrePrepare(_ proposal: Sealed<CompactBlock>, as message: Verified<Message>)
+  {
     if incomplete.complete(with: proposal) { return deliverCompleteProposals() }
     let new = IncompleteProposals.Proposal(proposal, as: message, from: mempool)
     if new.isSettled(under: replica.parameters) { return deliver(new) }
-    if incomplete.keep(new, for: replica, at: now.uptime) { return }
+    if incomplete.store(new, for: replica, at: now.uptime) { return }
     let statement = proposal.statement
     // The incomplete proposal wasn't kept, for example because it is for a later view. Each member
     // leads some later view, so a faulty one could fill the memory with such proposals. Ask for all
@@ -36,7 +37,7 @@ extension Engine {
     if statement.view >= replica.view, statement.sequence > replica.executed,
       statement.epoch == replica.epoch
     {
-      fetch(new.requests.indices, of: new.signed)
+      sendFetchRequests(new.requests.indices, of: new.signed)
     }
   }
 
@@ -53,7 +54,8 @@ extension Engine {
     let longest = Micros(replica.parameters.minimumViewTimeout) / 4
     let patience = inbox.isChecking ? longest : min(longest, Self.requestPatience)
     while let proposal = incomplete.nextOverdue(after: patience, at: now.uptime) {
-      fetch(proposal.requests.indices.filter { proposal.requests[$0] == nil }, of: proposal.signed)
+      sendFetchRequests(
+        proposal.requests.indices.filter { proposal.requests[$0] == nil }, of: proposal.signed)
     }
     return incomplete.firstArrival.map { $0 + patience }
   }
@@ -61,7 +63,9 @@ extension Engine {
   /// Asks the leader for the requests at these positions of its proposal. There is no retry: if the
   /// message or its answer is lost, the leader sends the whole proposal in response to this
   /// replica's status.
-  private mutating func fetch(_ indices: some Sequence<Int>, of proposal: SignedStatement) {
+  private mutating func sendFetchRequests(
+    _ indices: some Sequence<Int>, of proposal: SignedStatement
+  ) {
     let query = replica.seal(
       .fetchRequests, MissingRequests(indices: indices.map { UInt32($0) }),
       view: proposal.statement.view,
@@ -75,7 +79,7 @@ extension Engine {
 
   private mutating func deliver(_ proposal: IncompleteProposals.Proposal) {
     do throws(Rejection) {
-      receive(
+      onMessage(
         try replica.verifier.completing(
           proposal.message, with: proposal.requests.compactMap(\.self)))
     } catch {

@@ -1,30 +1,34 @@
 /// Client queries. They are answered from the executed state, or with a proof from a certified one.
 extension Engine {
-  mutating func receive(_ query: Query, from connection: UInt64) {
+  mutating func enqueueQuery(_ query: Query, from connection: UInt64) {
     guard connections.isOpen(connection) else { return }
     let entry = Queries.Entry(
       query: query, connection: connection, address: connections.address(of: connection),
       arrival: now.uptime)
-    for refused in queries.add(entry) { refuse(refused.query, .busy, on: refused.connection) }
+    for refused in queries.add(entry) {
+      sendRefusal(of: refused.query, .busy, on: refused.connection)
+    }
   }
 
   /// Starts as many waiting queries as the limits allow. Queries whose connections have closed are
   /// dropped.
   mutating func beginQueries() {
     while let entry = queries.next() {
-      if connections.isOpen(entry.connection) { begin(entry) }
+      if connections.isOpen(entry.connection) { beginQuery(entry) }
     }
   }
 
   /// Forwards a query to the application. A fast read uses the executed state, never proposals
   /// (F48). A certified or attested read uses the latest certified state.
-  private mutating func begin(_ entry: Queries.Entry) {
+  private mutating func beginQuery(_ entry: Queries.Entry) {
     let query = entry.query
     let connection = entry.connection
-    guard replica.isServing else { return refuse(query, .notServing, on: connection) }
-    guard sessions.permits(query.client) else { return refuse(query, .forbidden, on: connection) }
+    guard replica.isServing else { return sendRefusal(of: query, .notServing, on: connection) }
+    guard sessions.permits(query.client) else {
+      return sendRefusal(of: query, .forbidden, on: connection)
+    }
     guard now.uptime - entry.arrival < AdmissionLimits.longestWait else {
-      return refuse(query, .busy, on: connection)
+      return sendRefusal(of: query, .busy, on: connection)
     }
     guard !queries.isOpen(query, from: connection) else { return report(.duplicate) }
     var basis = Queries.Basis.executed
@@ -32,11 +36,11 @@ extension Engine {
     switch query.mode {
     case .fast:
       guard history.allowsFastRead(at: replica) else {
-        return refuse(query, .notServing, on: connection)
+        return sendRefusal(of: query, .notServing, on: connection)
       }
     case .certified(let since), .attested(let since):
       guard let stable = replica.servableCertificate, stable.sequence >= since else {
-        return refuse(query, .notYetCertified, on: connection)
+        return sendRefusal(of: query, .notYetCertified, on: connection)
       }
       basis =
         query.mode == .attested(since: since)
@@ -47,32 +51,32 @@ extension Engine {
     // ignore an answer signed in an epoch that it doesn't know. The refusal also keeps a former
     // member from replaying the queries that it saw while it was a member.
     if !basis.hasProof, query.knownEpoch < replica.epoch {
-      return refuse(query, .stale, on: connection)
+      return sendRefusal(of: query, .stale, on: connection)
     }
     let root = (summary ?? stateJobs.saved)?.applicationRoot ?? .zero
     var ticket = queries.open(entry, on: basis, reading: root)
     ticket.epoch = replica.epoch
     if query.mode == .fast { tracer.record(.fastRead(replica.epoch)) }
     guard query.mode != .fast || query.content != Governance.question else {
-      return answer(
+      return sendQueryResult(
         ticket, QueryResult(try? CBOR.encode(sessions.governance.abridged), at: replica.executed))
     }
     ask(.query(ticket, query.content, under: summary))
   }
 
-  private mutating func refuse(_ query: Query, _ refusal: Refusal, on connection: UInt64) {
+  private mutating func sendRefusal(of query: Query, _ refusal: Refusal, on connection: UInt64) {
     var steps: [EpochChange] = []
-    if case .certified = query.mode { steps = self.steps(after: query.knownEpoch) }
+    if case .certified = query.mode { steps = self.epochChanges(after: query.knownEpoch) }
     let body = AnswerBody(
       client: query.client, query: query.digest, outcome: .refused(refusal), lineage: steps)
-    send(body, at: replica.executed, on: connection)
+    sendAnswer(body, at: replica.executed, on: connection)
     report(.refused(refusal))
   }
 
   /// Signs and sends an answer or a refusal. A replica that isn't a member stays silent, because
   /// clients can't verify its signature. The exception is an answer with epoch changes: these are
   /// certified, and a client that knows none of the present members needs them.
-  private mutating func send(
+  private mutating func sendAnswer(
     _ body: AnswerBody, at sequence: SequenceNumber, on connection: UInt64
   ) {
     if case .refused(let reason) = body.outcome {
@@ -84,13 +88,13 @@ extension Engine {
   }
 
   /// The epoch changes that a client needs to check this replica's signature.
-  private func steps(after epoch: Epoch) -> [EpochChange] {
+  private func epochChanges(after epoch: Epoch) -> [EpochChange] {
     Array(replica.lineage.changes(after: epoch).prefix(Bounds.lineage))
   }
 
   /// Sends the application's answer, with its proof if the read was certified. A certified read
   /// without a proof is refused.
-  mutating func answer(_ ticket: QueryTicket, _ result: QueryResult) {
+  mutating func sendQueryResult(_ ticket: QueryTicket, _ result: QueryResult) {
     guard let (entry, basis) = queries.close(ticket, cost: result.cost) else {
       return report(.unexpectedAnswer)
     }
@@ -99,7 +103,7 @@ extension Engine {
     if !replica.execution.isTrusted {
       // The state was found to be damaged after the question was asked.
       outcome = .refused(.notServing)
-    } else if case .executed = basis, !replica.position.continues(after: result.sequence) {
+    } else if case .executed = basis, !replica.position.epochContinues(after: result.sequence) {
       // Further blocks were executed while the query waited, and the epoch may have ended with the
       // state that answered. The next members may have written since, so it could be stale.
       outcome = .refused(.notServing)
@@ -114,7 +118,7 @@ extension Engine {
     var lineage: [EpochChange] = []
     var sequence = result.sequence
     if case .certified(let certificate, let knownEpoch) = basis {
-      lineage = steps(after: knownEpoch)
+      lineage = epochChanges(after: knownEpoch)
       switch outcome {
       case .refused: sequence = replica.executed
       case .result where result.proof.isEmpty: outcome = .refused(.unprovable)
@@ -130,6 +134,6 @@ extension Engine {
       client: ticket.client, query: ticket.query, outcome: outcome, lineage: lineage,
       certification: certification)
     if case .result = outcome { statistics.queries.served.record(now.uptime - entry.arrival) }
-    send(body, at: sequence, on: ticket.connection)
+    sendAnswer(body, at: sequence, on: ticket.connection)
   }
 }

@@ -1,7 +1,7 @@
 /// The stored state: checkpoints, transfers and damage. Everything that may take long is a job for
 /// the replica's `StateWorker`, one at a time.
 extension Engine {
-  mutating func read(from pages: any PageSource) {
+  mutating func replacePageSource(with pages: any PageSource) {
     sessions.state.reader = PageReader(pages, isHosted: true)
   }
 
@@ -25,7 +25,7 @@ extension Engine {
     let isSave = stateJobs.job == .save
     let isCurrent = stateJobs.end(for: replica, at: now.uptime)
     if isSave { statistics.saves.record(stateJobs.schedule.lastDuration) }
-    read(from: done.pages)
+    replacePageSource(with: done.pages)
     if isCurrent, case .saved(let roots) = done.outcome { return recordSaved(roots) }
     add(.rebase(nil))
     switch done.outcome {
@@ -51,7 +51,8 @@ extension Engine {
     let header = execution.header
     let present = sessions.governance.members.digest
     do {
-      try sessions.reachEnd(after: execution, named: nextMembers, skipsReadiness: skipsReadiness)
+      try sessions.endEpochIfDue(
+        after: execution, named: nextMembers, skipsReadiness: skipsReadiness)
     } catch {
       if hasReports { add(.act(.report(.impossibleMembers(header.height, error)))) }
     }
@@ -75,7 +76,7 @@ extension Engine {
     add(.rebase(record.summary))
     feed(.saved(record))
     statistics.recordSaveWait(isWaiting: replica.awaitsSaves, at: now.uptime)
-    if sessions.governance.plannedEnd > sequence { assessNeedForBlock() }
+    if sessions.governance.plannedEnd > sequence { updateNeedForEmptyBlock() }
   }
 
   // MARK: Empty blocks
@@ -88,7 +89,7 @@ extension Engine {
   /// Tells the replica whether a block is due even without requests. This is called on each tick of
   /// the status timer, which limits the rate of empty blocks. Those before a change of the network
   /// are exempt, because waiting for each decision would take minutes between continents.
-  mutating func assessNeedForBlock() {
+  mutating func updateNeedForEmptyBlock() {
     var demand = replica.proposer.demand
     demand.needsBlock = emptyBlocks.isDue(
       for: replica, under: sessions.governance, jobs: stateJobs, at: now)
@@ -101,7 +102,7 @@ extension Engine {
 
   /// Reads the pages that a peer has requested for its state transfer. Each peer gets only as many
   /// concurrent reads as a correct transfer asks for, so that it can't crowd out other peers.
-  mutating func serve(_ ticket: ChunkTicket) {
+  mutating func readPagesForPeer(_ ticket: ChunkTicket) {
     guard reads.count(where: { $0 == ticket.replica }) < StateTransfer.breadth else { return }
     reads.append(ticket.replica)
     add(.act(.read(PageRequest(ticket: ticket, source: sessions.state.reader.source))))
@@ -127,7 +128,7 @@ extension Engine {
     // Handle the removed requests again if their clients are still waiting, which sends the stored
     // results. If a faulty member withholds its replies, clients need this replica's for a quorum.
     for request in void where !connections.receivers(for: request.digest).isEmpty {
-      receive(request, isForwarded: false)
+      onRequest(request, isForwarded: false)
     }
   }
 
@@ -135,7 +136,7 @@ extension Engine {
 
   /// Runs `body`. If it hit a page of the session table that can't be read, marks the state as
   /// damaged and returns nil.
-  mutating func checked<Result>(_ body: (inout Engine) -> Result) -> Result? {
+  mutating func detectingDamage<Result>(_ body: (inout Engine) -> Result) -> Result? {
     let failures = sessions.state.reader.failures
     let result = body(&self)
     guard sessions.state.reader.failures != failures else { return result }
@@ -166,7 +167,7 @@ extension Engine {
   private mutating func replaceState(by table: SessionTable, saved summary: CheckpointSummary?) {
     sessions = table
     history.recordReplacedState()
-    admitFollowers(asOf: summary?.sequence ?? 0)
+    updateAdmittedFollowers(asOf: summary?.sequence ?? 0)
     executing = nil
     stateJobs.replaceState(by: summary)
     statistics.recordSaveWait(isWaiting: false, at: now.uptime)
@@ -179,10 +180,12 @@ extension Engine {
   mutating func recordDamage(in question: Question) {
     switch question {
     case .query(let ticket, _, let checkpoint):
-      answer(ticket, QueryResult(outcome: .refused(.notServing), at: replica.executed))
+      sendQueryResult(ticket, QueryResult(outcome: .refused(.notServing), at: replica.executed))
       // A failed read of an old checkpoint is no sign of damage: its pages may have been garbage
       // collected.
-      if let checkpoint, replica.checkpoints.servable(at: checkpoint.sequence) == nil { return }
+      if let checkpoint, replica.checkpoints.servableState(at: checkpoint.sequence) == nil {
+        return
+      }
     case .offer, .validate:
       let low = replica.window.low
       postponed.removeAll {

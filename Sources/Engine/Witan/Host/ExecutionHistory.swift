@@ -38,7 +38,7 @@ struct ExecutionHistory: Sendable {
   /// yet. The epoch must also be certain to continue, or the next members may have written since.
   func allowsFastRead(at replica: Replica) -> Bool {
     replica.executed >= max(highest, lastDoubtful, replica.position.low)
-      && replica.position.continues(after: replica.executed)
+      && replica.position.epochContinues(after: replica.executed)
   }
 
   /// Whether the replica may tell a client why its request is refused. It may not while its state

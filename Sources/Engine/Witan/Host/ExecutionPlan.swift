@@ -129,7 +129,8 @@ struct ExecutionPlan: Sendable {
       switch treatments.isEmpty ? .run : treatments[index] {
       case .run:
         let bytes =
-          request.isDirective ? sessions.follow(request, in: execution.header) : results.next()
+          request.isDirective
+          ? sessions.executeDirective(request, in: execution.header) : results.next()
         // A request without a result was skipped because the block's budget had run out. Leave its
         // session unchanged, so that it can run in a later block.
         guard let bytes else { continue }
@@ -144,7 +145,7 @@ struct ExecutionPlan: Sendable {
         // If the block contains a request twice, the second copy was marked as stale. Don't tell
         // the client so: the first copy has just run, or waits for a later block.
         if refusal == .stale, sessions.judge(request, at: sequence) != .refused(.stale) { continue }
-        bodies.append(sessions.reply(refusing: request, because: refusal))
+        bodies.append(sessions.replyBody(refusing: request, because: refusal))
       }
     }
     return bodies

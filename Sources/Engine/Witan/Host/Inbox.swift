@@ -83,7 +83,7 @@ struct Inbox: Sendable {
   mutating func next(verifier: ([UInt8], Label) -> Verifier?) -> HostAction? {
     while let (frame, label) = take(from: 0) ?? take(from: 1) {
       guard let verifier = verifier(frame, label) else { continue }
-      if let action = begin(Unchecked(frame: frame, label: label, verifier: verifier)) {
+      if let action = beginCheck(Unchecked(frame: frame, label: label, verifier: verifier)) {
         return action
       }
     }
@@ -96,7 +96,7 @@ struct Inbox: Sendable {
     return .checkInBackground(part)
   }
 
-  mutating func finish(_ label: Label) { count(label, times: -1) }
+  mutating func finish(_ label: Label) { addLoad(of: label, times: -1) }
 
   /// The next frame for which some thread has room.
   private mutating func take(from side: Int) -> (frame: [UInt8], label: Label)? {
@@ -109,23 +109,24 @@ struct Inbox: Sendable {
     guard hasRoom || hasOwnRoom else { return nil }
     return sides[side].waiting.next { [loads] lane, waiting in
       let load = loads[lane] ?? 0
-      return hasRoom && load < laneLimit || hasOwnRoom && Self.isQuick(waiting.label, after: load)
+      return hasRoom && load < laneLimit
+        || hasOwnRoom && Self.isCheckedOnOwnThread(waiting.label, after: load)
     }
   }
 
   /// Whether the replica's own thread should verify a frame: a vote, or a small frame whose lane
   /// has no other check in progress. Verifying votes one by one saves work, because the votes that
   /// remain once a quorum is complete can be dropped unverified.
-  private static func isQuick(_ label: Label, after load: Int) -> Bool {
+  private static func isCheckedOnOwnThread(_ label: Label, after load: Int) -> Bool {
     label.isVote || load == 0 && label.bytes < 4_096
   }
 
   /// Starts the check of a frame. Returns its action, or nil if the frame was added to `gathered`,
   /// to be handed to a background thread in a batch.
-  private mutating func begin(_ unchecked: Unchecked) -> HostAction? {
+  private mutating func beginCheck(_ unchecked: Unchecked) -> HostAction? {
     let label = unchecked.label
-    defer { count(label, times: 1) }
-    if ownSignaturesLeft > 0, Self.isQuick(label, after: loads[label.lane] ?? 0) {
+    defer { addLoad(of: label, times: 1) }
+    if ownSignaturesLeft > 0, Self.isCheckedOnOwnThread(label, after: loads[label.lane] ?? 0) {
       ownSignaturesLeft -= label.isVote ? 1 : 8 + label.bytes / 128
       return .check(unchecked)
     }
@@ -137,7 +138,7 @@ struct Inbox: Sendable {
     return nil
   }
 
-  private mutating func count(_ label: Label, times: Int) {
+  private mutating func addLoad(of label: Label, times: Int) {
     sides[label.lane.side].load += times * label.load
     sides[label.lane.side].bytes += times * label.bytes
     let load = loads[label.lane, default: 0] + times * label.load

@@ -46,7 +46,7 @@ struct IncompleteProposals: Sendable {
 
   /// Stores a proposal until its requests arrive. Returns false if the replica doesn't await the
   /// proposal, already has one for that sequence number here, or has no room for another.
-  mutating func keep(_ proposal: Proposal, for replica: Replica, at now: Micros) -> Bool {
+  mutating func store(_ proposal: Proposal, for replica: Replica, at now: Micros) -> Bool {
     let statement = proposal.signed.statement
     guard replica.awaits(statement), count < 2 * Proposer.depth,
       !entries.contains(where: { $0.proposal.signed.statement.sequence == statement.sequence })

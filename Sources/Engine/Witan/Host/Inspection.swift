@@ -43,7 +43,7 @@ extension Replica {
   /// A coverage-guided search can prefer inputs that lead to new values. The summary is
   /// deliberately coarse, so that a new value means a new kind of situation, and all values can be
   /// counted.
-  package func posture(since lowest: View) -> UInt64 {
+  package func coarseState(since lowest: View) -> UInt64 {
     func level(_ count: UInt64) -> UInt64 {
       count < 3 ? count : count < 8 ? 3 : 4
     }
@@ -85,8 +85,8 @@ extension Host {
   /// Describes a commitment, such as a lock or a vote, that this replica would forget if it
   /// restarted from `journal`. Returns nil if it would forget none. The journal must include the
   /// write that ``next()`` has just returned.
-  package mutating func loss(inRestartFrom journal: Journal.Recovery) -> String? {
-    engine.withReplica { [trusted] in $0.loss(inRestartFrom: journal, trusted) }
+  package mutating func forgottenCommitment(inRestartFrom journal: Journal.Recovery) -> String? {
+    engine.withReplica { [trusted] in $0.forgottenCommitment(inRestartFrom: journal, trusted) }
   }
 
   /// An invariant that a replica would violate if it restarted from this journal, or nil.
@@ -104,9 +104,9 @@ extension Host {
   }
 
   /// A compact proposal with all its requests, if the replica has them.
-  package mutating func whole(_ proposal: Sealed<CompactBlock>) -> Sealed<Block>? {
+  package mutating func fullProposal(of proposal: Sealed<CompactBlock>) -> Sealed<Block>? {
     let header = proposal.body.header
-    guard engine.replica.window.keeps(header.height) else { return nil }
+    guard engine.replica.window.canStoreDecision(at: header.height) else { return nil }
     return engine.replica.window[header.height].block(header.digest).map {
       Sealed(signed: proposal.signed, body: $0)
     }
@@ -126,7 +126,7 @@ extension Replica {
       scheme: verifier.scheme, recovering: journal)
   }
 
-  fileprivate mutating func loss(
+  fileprivate mutating func forgottenCommitment(
     inRestartFrom journal: Journal.Recovery, _ checkpoint: TrustedCheckpoint?
   ) -> String? {
     // An operator may restart the node without its trusted checkpoint. The host must then refuse to
@@ -148,7 +148,9 @@ extension Replica {
       let sequence = SequenceNumber(raw)
       guard window[sequence].lockDigest != nil else { continue }
       let slot = window[sequence]
-      if let loss = slot.loss(in: restored.window[sequence]) { return "\(loss) at \(sequence)" }
+      if let loss = slot.forgottenCommitment(in: restored.window[sequence]) {
+        return "\(loss) at \(sequence)"
+      }
       if slot.lock?.view ?? 0 > restored.view { return "the view of a decision" }
     }
     guard let seat = ownSeat else { return nil }
@@ -165,7 +167,7 @@ extension Replica {
 }
 
 extension Slot {
-  fileprivate func loss(in restored: Slot) -> String? {
+  fileprivate func forgottenCommitment(in restored: Slot) -> String? {
     if restored.lock != lock { return "its lock" }
     if restored.decidedDigest != decidedDigest { return "the decision" }
     return lockDigest.flatMap { restored.block($0) == nil ? "its locked block" : nil }

@@ -98,7 +98,7 @@ struct SessionTable: Sendable {
 
   /// The reply that refuses a request. A client whose numbers are too low learns from it where to
   /// continue.
-  func reply(refusing request: Request, because refusal: Refusal) -> ReplyBody {
+  func replyBody(refusing request: Request, because refusal: Refusal) -> ReplyBody {
     refusal == .stale
       ? ReplyBody(stale: request, after: nextNumber(of: request.client) &- 1)
       : ReplyBody(to: request, outcome: .refused(refusal))

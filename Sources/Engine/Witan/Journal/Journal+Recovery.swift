@@ -89,18 +89,18 @@ extension Journal {
     package mutating func absorb(_ record: Record) {
       switch record {
       case .preparing(let view): preparing = view
-      case .block(let block): at(block.header.height) { $0.keep(block) }
+      case .block(let block): updateSlot(at: block.header.height) { $0.add(block) }
       case .locked(let lock):
-        at(lock.header.height) { slot in
+        updateSlot(at: lock.header.height) { slot in
           slot.lock = lock
           slot.forgetBlocks(butFor: slot.blocks.last?.digest)
         }
       case .decided(let certificate):
-        at(certificate.sequence) { slot in
+        updateSlot(at: certificate.sequence) { slot in
           slot.decided = certificate
           slot.forgetBlocks(butFor: slot.blocks.last?.digest)
         }
-      case .viewChange(let viewChange): gather(viewChange)
+      case .viewChange(let viewChange): collect(viewChange)
       case .opened(let newView):
         var opening = Opening(newView)
         for viewChange in gathered { _ = opening.add(viewChange) }
@@ -110,7 +110,7 @@ extension Journal {
       case .checkpoint(let record): absorb(record)
       case .stable(let certificate):
         if certificate.sequence >= stable?.sequence ?? 0 { stable = certificate }
-        build(on: certificate)
+        setFoundationIfSaved(to: certificate)
       case .epoch(let change): extendLineage(by: change)
       case .rejoining(let rejoining): self.rejoining = rejoining
       }
@@ -120,13 +120,13 @@ extension Journal {
       // Ignore a state that isn't later than `foundation`, the certified state from which a restart
       // begins.
       guard image.summary.sequence > foundation?.summary.sequence ?? 0 else { return }
-      keep(image)
-      if let stable { build(on: stable) }
+      addSavedState(image)
+      if let stable { setFoundationIfSaved(to: stable) }
     }
 
     /// Adds a saved state, and keeps only the first and the latest one for its sequence. The two
     /// can differ if the application's state was replaced and the blocks were executed again.
-    private mutating func keep(_ image: CheckpointRecord) {
+    private mutating func addSavedState(_ image: CheckpointRecord) {
       let summary = image.summary
       let first = images.first { $0.summary.sequence == summary.sequence }?.summary.digest
       images.removeAll { $0.summary.sequence == summary.sequence && $0.summary.digest != first }
@@ -136,7 +136,7 @@ extension Journal {
     /// Collects a view-change for the next `opened` record, and discards those of other views. Such
     /// leftovers exist if the replica crashed before it wrote their `opened` record, and later
     /// entered another view.
-    private mutating func gather(_ viewChange: ViewChange) {
+    private mutating func collect(_ viewChange: ViewChange) {
       let statement = viewChange.statement
       gathered.removeAll { other in
         other.signer == viewChange.signer || other.statement.view != statement.view
@@ -157,7 +157,7 @@ extension Journal {
 
     /// If this replica has saved the state that a certificate names, makes that state the
     /// `foundation` from which a restart begins, and discards the records that it covers.
-    private mutating func build(on certificate: CheckpointCertificate) {
+    private mutating func setFoundationIfSaved(to certificate: CheckpointCertificate) {
       let digest = certificate.summary.digest
       guard let image = images.first(where: { $0.summary.digest == digest }),
         image.summary.sequence >= foundation?.summary.sequence ?? 0
@@ -192,7 +192,9 @@ extension Journal {
       slots.last { $0.sequence <= block.header.height }?.block(block.digest) != nil
     }
 
-    private mutating func at(_ sequence: SequenceNumber, _ change: (inout SlotRecords) -> Void) {
+    private mutating func updateSlot(
+      at sequence: SequenceNumber, _ change: (inout SlotRecords) -> Void
+    ) {
       guard sequence > foundation?.summary.sequence ?? 0 else { return }
       var index = slots.count
       while index > 0, slots[index - 1].sequence > sequence { index -= 1 }
@@ -246,7 +248,7 @@ extension Journal.Record {
 
 extension Journal.Recovery.SlotRecords {
   /// Adds a block. Only the latest block and those that are locked or decided are kept.
-  mutating func keep(_ block: Block) {
+  mutating func add(_ block: Block) {
     forgetBlocks(butFor: nil)
     blocks.removeAll { $0.digest == block.digest }
     blocks.append(block)

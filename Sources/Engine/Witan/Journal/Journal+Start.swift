@@ -82,13 +82,13 @@ extension Journal {
 
     /// Whether the replica may continue with a stored journal. `hasPassed` says whether that
     /// journal has ever reached a given end. Any journal is accepted if no earlier one is known.
-    package func admits(_ hasPassed: (End) -> Bool) -> Bool {
+    package func acceptsJournal(_ hasPassed: (End) -> Bool) -> Bool {
       !mayHaveVoted || (present + (missing ?? [])).contains(where: hasPassed)
     }
 
     /// Records that the replica starts without its journal, and remembers that journal's ends in
     /// case it returns.
-    package mutating func recordLoss() { missing = missing ?? present }
+    package mutating func recordMissingJournal() { missing = missing ?? present }
 
     /// Records that the replica starts with a journal that `admits` has accepted. If that is the
     /// journal that was missing, the ends of its temporary replacement are forgotten. After the

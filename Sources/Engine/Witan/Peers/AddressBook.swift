@@ -51,12 +51,12 @@ package struct AddressBook<Address: Hashable & Canonical>: Sendable {
   /// Whether a node should ask a member for addresses in this round of its periodic timer. It asks
   /// in every round while any member is missing, and otherwise in every 61st, to learn of members
   /// that have moved.
-  package static func asks(inRound round: Int, isAnyMissing: Bool) -> Bool {
+  package static func shouldAskForAddresses(inRound round: Int, isAnyMissing: Bool) -> Bool {
     isAnyMissing || round.isMultiple(of: 61)
   }
 
   /// Changes the members, and forgets the addresses of former ones.
-  package mutating func admit(_ members: [PublicKey]) {
+  package mutating func setMembers(_ members: [PublicKey]) {
     self.members = members
     let present = Set(members)
     known = known.filter { present.contains($0.key) }

@@ -47,10 +47,10 @@ package struct MemberKeys: Sendable {
   package private(set) var members: [Member] = []
   private var owners: [PublicKey: (id: ReplicaID, standing: Standing)] = [:]
 
-  package init(_ members: [Member]) { admit(members) }
+  package init(_ members: [Member]) { advance(to: members) }
 
   /// Moves on to the members of a later epoch.
-  package mutating func admit(_ next: [Member]) {
+  package mutating func advance(to next: [Member]) {
     guard next != members else { return }
     let staying = Set(next.map(\.id))
     owners = [:]

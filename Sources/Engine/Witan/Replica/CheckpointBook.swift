@@ -100,7 +100,7 @@ struct CheckpointBook: Sendable {
   }
 
   /// Records this replica's own state after a sequence.
-  mutating func record(_ image: CheckpointRecord, at now: Micros) {
+  mutating func recordOwnState(_ image: CheckpointRecord, at now: Micros) {
     let index = candidateIndex(image.summary.sequence)
     candidates[index].image = image
     candidates[index].savedAt = now
@@ -108,19 +108,19 @@ struct CheckpointBook: Sendable {
 
   /// Forgets this replica's own uncertified states, after the application's state was replaced.
   /// They may have been computed from a damaged state. The votes are kept.
-  mutating func forgetImages() {
+  mutating func forgetOwnStates() {
     for index in candidates.indices { candidates[index].image = nil }
   }
 
   /// This replica's own saved state at a sequence, if that is an uncertified checkpoint or the
   /// latest certified one.
-  func image(at sequence: SequenceNumber) -> CheckpointRecord? {
+  func ownState(at sequence: SequenceNumber) -> CheckpointRecord? {
     if let foundation, foundation.summary.sequence == sequence { return foundation }
     return candidates.first { $0.sequence == sequence }?.image
   }
 
   /// A certified state that can be served to others.
-  func servable(at sequence: SequenceNumber) -> CheckpointRecord? {
+  func servableState(at sequence: SequenceNumber) -> CheckpointRecord? {
     if foundation?.summary.sequence == sequence { return foundation }
     return earlier.first { $0.summary.sequence == sequence }
   }
@@ -130,7 +130,7 @@ struct CheckpointBook: Sendable {
   var fetcherCount: Int { fetched.count }
 
   /// Records that another replica fetches the state at a sequence.
-  mutating func recordAsked(for sequence: SequenceNumber, by peer: Seat, at now: Micros) {
+  mutating func recordFetch(of sequence: SequenceNumber, by peer: Seat, at now: Micros) {
     fetched.removeAll { $0.peer == peer }
     fetched.append((peer, sequence, now))
   }
@@ -142,11 +142,12 @@ struct CheckpointBook: Sendable {
     guard let foundation,
       !fetched.contains(where: { $0.peer == peer && now - $0.at < Self.askingPause })
     else { return }
-    recordAsked(for: foundation.summary.sequence, by: peer, at: now)
+    recordFetch(of: foundation.summary.sequence, by: peer, at: now)
   }
 
   /// The state that a quorum voted for at a sequence within the window.
-  func quorum(at sequence: SequenceNumber, members: Membership) -> (Digest, SignatureSet)? {
+  func stateWithQuorum(at sequence: SequenceNumber, members: Membership) -> (Digest, SignatureSet)?
+  {
     guard var tally = candidates.first(where: { $0.sequence == sequence })?.tally,
       let digest = tally.digest(reaching: members.quorum, members: members)
     else { return nil }
@@ -156,7 +157,7 @@ struct CheckpointBook: Sendable {
   /// Records a vote for a checkpoint beyond the window, which suggests that this replica is behind.
   /// Only each member's highest vote is kept, because a faulty member could send any number of
   /// them.
-  mutating func recordClaim(_ vote: SignedStatement, seat: Seat) -> VoteTally.Outcome {
+  mutating func recordVoteBeyondWindow(_ vote: SignedStatement, seat: Seat) -> VoteTally.Outcome {
     let statement = vote.statement
     if claims.isEmpty { claims = Array(repeating: nil, count: peers) }
     if let claim = claims[seat.index], claim.sequence >= statement.sequence {
@@ -170,7 +171,7 @@ struct CheckpointBook: Sendable {
 
   /// The highest checkpoint beyond `sequence` for which members with more than f voting power have
   /// sent equal votes. At least one of them is correct, so that checkpoint really exists.
-  func credibleClaim(above sequence: SequenceNumber, members: Membership) -> SequenceNumber? {
+  func credibleCheckpoint(above sequence: SequenceNumber, members: Membership) -> SequenceNumber? {
     var best: SequenceNumber?
     for case let claim? in claims where claim.sequence > max(sequence, best ?? 0) {
       var power: VotingPower = 0
@@ -184,14 +185,14 @@ struct CheckpointBook: Sendable {
   }
 
   /// Removes all candidates up to a stable checkpoint.
-  mutating func leave(_ sequence: SequenceNumber) {
+  mutating func removeCandidates(upTo sequence: SequenceNumber) {
     candidates.removeAll { $0.sequence <= sequence }
   }
 
   /// Makes one of this replica's own states the latest certified one. Discards the candidates up to
   /// it, and the earlier certified states that no peer is likely to fetch.
-  mutating func becomeStable(_ image: CheckpointRecord, at now: Micros) {
-    leave(image.summary.sequence)
+  mutating func makeStable(_ image: CheckpointRecord, at now: Micros) {
+    removeCandidates(upTo: image.summary.sequence)
     if let foundation, foundation.summary.sequence != image.summary.sequence {
       earlier.append(foundation)
     }

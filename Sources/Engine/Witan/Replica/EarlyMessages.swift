@@ -37,7 +37,7 @@ struct EarlyMessages: Sendable {
 
   /// Stores a message. Returns false if its sender's quota is used up, or if a message of the same
   /// kind, view and sequence from that sender is already stored.
-  mutating func keep(_ message: Verified<Message>, from seat: Seat) -> Bool {
+  mutating func store(_ message: Verified<Message>, from seat: Seat) -> Bool {
     guard let statement = message.value.signed?.statement else { return false }
     let size = Self.size(of: message.value)
     guard kept[seat.index].count < messageQuota, bytes[seat.index] + size <= byteQuota,

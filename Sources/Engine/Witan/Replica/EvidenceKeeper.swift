@@ -13,12 +13,12 @@ struct EvidenceKeeper: Sendable {
 
   /// Whether there is evidence against this key. Evidence is tracked by key and not by replica ID,
   /// because a member's former key may have been stolen, which says nothing about its new one.
-  func convicts(_ key: PublicKey) -> Bool { !culprits.isEmpty && culprits.contains(key) }
+  func hasEvidence(against key: PublicKey) -> Bool { !culprits.isEmpty && culprits.contains(key) }
 
   /// Stores evidence, and returns false if evidence of the same kind against this key is already
   /// stored. Evidence from a later epoch replaces the stored proof instead, so that a member that
   /// keeps misbehaving can be slashed again.
-  mutating func keep(_ proof: Evidence, against culprit: PublicKey) -> Bool {
+  mutating func store(_ proof: Evidence, against culprit: PublicKey) -> Bool {
     var charge = Charge(
       culprit: culprit, kind: proof.statement.statement.kind, isOmission: true)
     if case .conflict = proof { charge.isOmission = false }

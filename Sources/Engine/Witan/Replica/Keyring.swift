@@ -23,11 +23,11 @@ struct Keyring: Sendable {
   }
 
   /// Switches to the key by which `members` know the replica `id`, if the keyring has it.
-  mutating func select(for id: ReplicaID, among members: Membership) {
+  mutating func switchKey(for id: ReplicaID, among members: Membership) {
     signer = key(of: id, among: members) ?? signer
   }
 
   /// Switches to a different key in each round, for a replica that doesn't know which of its keys
   /// the members accept.
-  mutating func select(forRound round: UInt64) { signer = all[Int(round % UInt64(all.count))] }
+  mutating func switchKey(forRound round: UInt64) { signer = all[Int(round % UInt64(all.count))] }
 }

@@ -34,7 +34,7 @@ struct Lineage: Sendable {
 
   /// If a trusted checkpoint is the last one of an epoch, adds it to the front of the lineage as
   /// the change to the next epoch.
-  mutating func begin(with checkpoint: TrustedCheckpoint) {
+  mutating func prependEpochChange(from checkpoint: TrustedCheckpoint) {
     let certificate = checkpoint.certificate
     guard certificate.endsEpoch, change(to: certificate.summary.epoch) == nil else { return }
     changes.insert(EpochChange(certificate: certificate, members: checkpoint.members), at: 0)

@@ -42,7 +42,7 @@ struct PeerAllowances: Sendable {
   }
 
   /// Takes tokens for an answer. Returns false if the peer has too few.
-  mutating func spend(_ cost: Int64, by seat: Seat, at now: Micros) -> Bool {
+  mutating func takeTokens(_ cost: Int64, by seat: Seat, at now: Micros) -> Bool {
     refill(seat, at: now)
     guard tokens[seat.index] >= cost else { return false }
     tokens[seat.index] -= cost

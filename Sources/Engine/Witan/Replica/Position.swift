@@ -48,7 +48,7 @@ package struct Position: Sendable {
 
   /// Whether the block after `sequence` certainly belongs to this epoch. That is known only within
   /// the window, and up to the next possible end of the epoch.
-  func continues(after sequence: SequenceNumber) -> Bool {
+  func epochContinues(after sequence: SequenceNumber) -> Bool {
     sequence < min(possibleEnd, low.advanced(by: parameters.window))
   }
 }

@@ -62,7 +62,7 @@ public struct Rejoining: Equatable, Sendable, Canonical {
 
   public static func == (a: Rejoining, b: Rejoining) -> Bool { a.limit == b.limit }
 
-  mutating func record(_ status: Status, seat: Seat, members: Membership) {
+  mutating func recordStatus(_ status: Status, seat: Seat, members: Membership) {
     if reports.count != members.count || epoch != status.statement.epoch {
       reports = Array(repeating: nil, count: members.count)
       epoch = status.statement.epoch
@@ -79,7 +79,7 @@ public struct Rejoining: Equatable, Sendable, Canonical {
   /// Sets `limit` once members with a quorum's voting power have reported positions at or below
   /// `stable` and `view`. The forgotten votes then lie at most one window and one view beyond
   /// these.
-  mutating func findLimit(
+  mutating func boundForgottenVotes(
     stable: SequenceNumber, view: View, epoch: Epoch, members: Membership, window: UInt64
   ) {
     guard limit == nil, self.epoch == epoch, reports.count == members.count else { return }
@@ -102,9 +102,9 @@ extension Replica {
   /// Tries to bound the forgotten votes when an epoch ends. If a quorum had reported that it hadn't
   /// executed the epoch's last block, this replica can't have voted in the next epoch. The reported
   /// views don't matter, because the next epoch starts again in view 0.
-  mutating func limitRejoiningToEpoch() {
+  mutating func boundForgottenVotesAtEpochEnd() {
     guard let end = lineage.change(to: epoch.next)?.certificate.sequence else { return }
-    rejoining?.findLimit(
+    rejoining?.boundForgottenVotes(
       stable: end.previous, view: View(.max), epoch: position.epoch, members: position.members,
       window: 0)
   }
@@ -112,7 +112,7 @@ extension Replica {
   /// Advances the rejoining, and lets the replica vote again once the stable checkpoint and the
   /// view, or the epoch, have passed everything that it may have voted on before it lost its
   /// journal.
-  mutating func endRejoining(into effects: inout Effects) {
+  mutating func endRejoiningIfSafe(into effects: inout Effects) {
     guard let before = rejoining else { return }
     let lostAt = timeOfDay - Duration(now - rounds.start)
     var rejoining = before
@@ -124,7 +124,7 @@ extension Replica {
       // found.
       rejoining.limit = nil
     }
-    rejoining.findLimit(
+    rejoining.boundForgottenVotes(
       stable: window.low, view: view, epoch: epoch, members: members, window: parameters.window)
     if let limit = rejoining.limit, window.low >= limit.sequence, votedView > limit.view {
       isOver = isOver || stable?.summary.timestamp ?? 0 > lostAt
@@ -132,9 +132,9 @@ extension Replica {
     self.rejoining = isOver ? nil : rejoining
     if self.rejoining != before { effects.append(.persist(.rejoining(self.rejoining))) }
     guard isOver else { return }
-    takeSeat()
+    updateOwnSeat()
     effects.report(.votesAgain)
     sendStatus(into: &effects)
-    advance(from: window.low.next, into: &effects)
+    advanceSlots(from: window.low.next, into: &effects)
   }
 }

@@ -1,12 +1,12 @@
 /// Normal-case operation: OSDI '99 §4.2, with a validation of the block between its proposal and
 /// the prepare.
 ///
-/// Each message only updates its slot. ``advance(from:into:)`` then performs all steps that have
-/// become possible.
+/// Each message only updates its slot. ``advanceSlots(from:into:)`` then performs all steps that
+/// have become possible.
 extension Replica {
   // MARK: Messages
 
-  mutating func receive(
+  mutating func onPrePrepare(
     _ proposal: Sealed<Block>, as message: Verified<Message>, into effects: inout Effects
   ) -> Rejection? {
     if let earlyOrStale = earlyOrStale(proposal.statement, message) {
@@ -17,28 +17,28 @@ extension Replica {
     // The new-view begins from a checkpoint at `base`, so all blocks up to there are already
     // decided, even if this replica doesn't have them yet. Refuse other proposals for them.
     if let base = openedBy?.newView.statement.sequence, sequence <= base { return .staleSequence }
-    if endsEpoch(before: sequence) { return keepEarly(message, or: .aboveWindow) }
+    if endsEpoch(before: sequence) { return storeEarlyMessage(message, or: .aboveWindow) }
     if let first = window[sequence].proposal {
       guard first.header.digest != digest else {
-        return adopt(proposal.body, into: &effects) ? nil : .duplicate
+        return storeProposedBlock(proposal.body, into: &effects) ? nil : .duplicate
       }
       let signedStatement = signedStatement(
         .prePrepare, (first.header.digest, first.signature), view: view, at: sequence,
         by: proposal.signer)
-      convict(.conflict(signedStatement, proposal.signed), into: &effects)
-      suspect(.equivocated, into: &effects)
+      storeAndSendEvidence(.conflict(signedStatement, proposal.signed), into: &effects)
+      suspectLeader(.equivocated, into: &effects)
       return .equivocation
     }
     guard hasRoom(for: proposal.body) else { return .overQuota }
     setProposal(proposal.body.header, signature: proposal.signed.signature, .unlinked)
-    window[sequence].keep(proposal.body)
-    advance(from: sequence, into: &effects)
+    window[sequence].storeAndDropUnused(proposal.body)
+    advanceSlots(from: sequence, into: &effects)
     return nil
   }
 
   @inline(__always)
-  mutating func receive(
-    prepare vote: SignedStatement, as message: Verified<Message>, into effects: inout Effects
+  mutating func onPrepare(
+    _ vote: SignedStatement, as message: Verified<Message>, into effects: inout Effects
   ) -> Rejection? {
     if let earlyOrStale = earlyOrStale(vote.statement, message) { return earlyOrStale.rejection }
     guard let seat = message.seat, seat != leader else {
@@ -47,10 +47,10 @@ extension Replica {
     let sequence = vote.statement.sequence
     let outcome = window[sequence].prepares.add(
       vote.statement.digest, vote.signature, seat: seat, members: position.members)
-    guard outcome == .counted else { return refuse(vote, outcome, into: &effects) }
-    if canPrepare(sequence) {
-      advance(from: sequence, into: &effects)
-      settle(into: &effects)
+    guard outcome == .counted else { return rejectSecondVote(vote, outcome, into: &effects) }
+    if canSendCommit(sequence) {
+      advanceSlots(from: sequence, into: &effects)
+      performDueSteps(into: &effects)
     }
     return nil
   }
@@ -58,23 +58,23 @@ extension Replica {
   /// Counts a commit. A quorum of commits decides the block even if this replica isn't prepared,
   /// because it proves that a quorum was prepared.
   @inline(__always)
-  mutating func receive(
-    commit vote: SignedStatement, as message: Verified<Message>, into effects: inout Effects
+  mutating func onCommit(
+    _ vote: SignedStatement, as message: Verified<Message>, into effects: inout Effects
   ) -> Rejection? {
     if let earlyOrStale = earlyOrStale(vote.statement, message) { return earlyOrStale.rejection }
     guard let seat = message.seat else { return .unsolicited }
     let sequence = vote.statement.sequence
     let outcome = window[sequence].commits.add(
       vote.statement.digest, vote.signature, seat: seat, members: position.members)
-    guard outcome == .counted else { return refuse(vote, outcome, into: &effects) }
+    guard outcome == .counted else { return rejectSecondVote(vote, outcome, into: &effects) }
     if quorum.isReached(by: window[sequence].commits.power), !window[sequence].isDecided {
-      advance(from: sequence, into: &effects)
-      settle(into: &effects)
+      advanceSlots(from: sequence, into: &effects)
+      performDueSteps(into: &effects)
     }
     return nil
   }
 
-  mutating func refuse(
+  mutating func rejectSecondVote(
     _ vote: SignedStatement, _ outcome: VoteTally.Outcome, into effects: inout Effects
   ) -> Rejection {
     guard case .conflict(let digest, let signature) = outcome else { return .duplicate }
@@ -82,7 +82,7 @@ extension Replica {
     let first = signedStatement(
       statement.kind, (digest, signature), view: statement.view, at: statement.sequence,
       by: vote.signer)
-    convict(.conflict(first, vote), into: &effects)
+    storeAndSendEvidence(.conflict(first, vote), into: &effects)
     return .equivocation
   }
 
@@ -111,34 +111,37 @@ extension Replica {
   ) {
     window[header.height].proposal = Slot.Proposal(
       header: header, signature: signature, acceptedAt: now, state: state)
-    window[header.height].prepares.count(header.digest, members: position.members)
-    window[header.height].commits.count(header.digest, members: position.members)
+    window[header.height].prepares.setCountedBlock(header.digest, members: position.members)
+    window[header.height].commits.setCountedBlock(header.digest, members: position.members)
   }
 
   /// Advances a slot as far as possible, and then each following slot that waited for it.
-  mutating func advance(from first: SequenceNumber, into effects: inout Effects) {
+  mutating func advanceSlots(from first: SequenceNumber, into effects: inout Effects) {
     var sequence = first
-    while window.contains(sequence), advance(at: sequence, into: &effects) {
+    while window.contains(sequence), advanceSlot(at: sequence, into: &effects) {
       sequence = sequence.next
     }
   }
 
   /// Takes one slot through all steps of the agreement that are possible. Returns true if the slot
   /// has changed in a way that may let the next slot advance too.
-  private mutating func advance(at sequence: SequenceNumber, into effects: inout Effects) -> Bool {
+  private mutating func advanceSlot(at sequence: SequenceNumber, into effects: inout Effects)
+    -> Bool
+  {
     var isNews = false
     // A replica that has left its view must not prepare any more blocks in it (F25). The commits
-    // that it has already collected may still decide a block, so `decide` runs in both phases.
-    if phase == .active { isNews = link(at: sequence, into: &effects) }
+    // that it has already collected may still decide a block, so `decideIfCommitted` runs in both
+    // phases.
+    if phase == .active { isNews = checkAgainstParent(at: sequence, into: &effects) }
     if phase == .active {
-      judge(at: sequence, into: &effects)
-      if vote(at: sequence, into: &effects) { isNews = true }
-      if canPrepare(sequence) {
-        prepare(at: sequence, into: &effects)
+      requestValidation(at: sequence, into: &effects)
+      if sendPrePrepareOrPrepare(at: sequence, into: &effects) { isNews = true }
+      if canSendCommit(sequence) {
+        lockAndSendCommit(at: sequence, into: &effects)
         isNews = true
       }
     }
-    if decide(at: sequence, into: &effects) { isNews = true }
+    if decideIfCommitted(at: sequence, into: &effects) { isNews = true }
     if phase == .active, !window[sequence].isAnchored, isDecidedAndAnchored(sequence) {
       anchorDecided(at: sequence, into: &effects)
       isNews = true
@@ -149,7 +152,9 @@ extension Replica {
   /// Checks a proposal against its parent, the preceding block, once that is known, and marks it as
   /// linked. Returns true if it did. A proposal that doesn't fit is dropped, and its leader is
   /// suspected unless it may have missed a later view.
-  private mutating func link(at sequence: SequenceNumber, into effects: inout Effects) -> Bool {
+  private mutating func checkAgainstParent(at sequence: SequenceNumber, into effects: inout Effects)
+    -> Bool
+  {
     guard window[sequence].state == .unlinked, let proposal = window[sequence].proposal,
       let parent = parent(of: sequence), let block = window[sequence].proposedBlock
     else { return false }
@@ -157,7 +162,7 @@ extension Replica {
       window[sequence].proposal = nil
       effects.report(.rejected(fault, kind: .prePrepare, from: currentLeader))
       if fault != .staleView {
-        suspect(fault == .superseded ? .superseded : .broke(fault), into: &effects)
+        suspectLeader(fault == .superseded ? .superseded : .broke(fault), into: &effects)
       }
       return false
     }
@@ -230,7 +235,7 @@ extension Replica {
 
   /// Whether the new-view proposed the block at this sequence.
   @inline(__always)
-  func isSelected(_ sequence: SequenceNumber) -> Bool {
+  func isProposedByNewView(_ sequence: SequenceNumber) -> Bool {
     openedBy.map { sequence <= Selection.end(of: $0.newView) } ?? false
   }
 
@@ -243,11 +248,12 @@ extension Replica {
   /// proposes again. A quorum has prepared such a block, so it stays valid even if the
   /// application's state has changed since. Refusing it wouldn't help, because the view can't begin
   /// with a different block.
-  private mutating func judge(at sequence: SequenceNumber, into effects: inout Effects) {
+  private mutating func requestValidation(at sequence: SequenceNumber, into effects: inout Effects)
+  {
     guard window[sequence].state == .linked, let block = window[sequence].proposedBlock else {
       return
     }
-    if isSelected(sequence) || window[sequence].lockDigest == block.digest {
+    if isProposedByNewView(sequence) || window[sequence].lockDigest == block.digest {
       window[sequence].proposal?.state = .valid
     } else if !isLeader, block.header.timestamp > timeOfDay + clockTolerance,
       block.header.timestamp != parent(of: sequence)?.timestamp
@@ -257,7 +263,7 @@ extension Replica {
       // accepted until the real time had caught up.
       window[sequence].proposal?.state = .invalid
       effects.report(.refusedBlock(sequence, block.digest, .future))
-      suspect(.refusedBlock(.future), into: &effects)
+      suspectLeader(.refusedBlock(.future), into: &effects)
     } else {
       window[sequence].proposal?.state = .asked
       awaitedVerdicts.append((block.digest, sequence))
@@ -265,7 +271,7 @@ extension Replica {
     }
   }
 
-  mutating func validated(
+  mutating func onVerdict(
     _ digest: Digest, _ verdict: Verdict, into effects: inout Effects
   ) -> Rejection? {
     guard let index = awaitedVerdicts.firstIndex(where: { $0.digest == digest }) else {
@@ -280,14 +286,14 @@ extension Replica {
     window[sequence].proposal?.state = verdict == .valid ? .valid : .invalid
     switch verdict {
     case .valid:
-      proposer.recordValid()
-      advance(from: sequence, into: &effects)
+      proposer.doubleLimit()
+      advanceSlots(from: sequence, into: &effects)
     case .invalid(let reason):
       effects.report(.refusedBlock(sequence, digest, reason))
       if isLeader {
         withdrawProposals(from: sequence, into: &effects)
       } else {
-        suspect(.refusedBlock(reason), into: &effects)
+        suspectLeader(.refusedBlock(reason), into: &effects)
       }
     }
     return nil
@@ -296,7 +302,7 @@ extension Replica {
   /// Cancels the application's pending validations of blocks up to a sequence, once their results
   /// are no longer needed. Without this, the blocks of a faulty leader could keep the application
   /// busy and delay the blocks of the next leader.
-  mutating func dismissVerdicts(
+  mutating func cancelValidations(
     upTo last: SequenceNumber = .init(.max), into effects: inout Effects
   ) {
     let over = awaitedVerdicts.filter { $0.sequence <= last }
@@ -322,12 +328,12 @@ extension Replica {
   /// Casts the votes that were held back because their blocks were too far ahead of execution, as
   /// far as `lastVotable` has advanced since the last call.
   @inline(__always)
-  mutating func castDeferredVotes(into effects: inout Effects) {
+  mutating func sendDeferredVotes(into effects: inout Effects) {
     let last = lastVotable
     var sequence = max(exchange(&formerLastVotable, with: last), window.low, execution.executed)
     while sequence < last, window.contains(sequence.next) {
       sequence = sequence.next
-      if window[sequence].state == .valid { advance(from: sequence, into: &effects) }
+      if window[sequence].state == .valid { advanceSlots(from: sequence, into: &effects) }
     }
   }
 
@@ -335,11 +341,13 @@ extension Replica {
   /// pre-prepare, in sequence order, and a backup by sending a prepare. These votes aren't written
   /// to the journal one by one: a single `.preparing` record covers the whole view, which saves a
   /// disk sync for each block.
-  private mutating func vote(at sequence: SequenceNumber, into effects: inout Effects) -> Bool {
+  private mutating func sendPrePrepareOrPrepare(
+    at sequence: SequenceNumber, into effects: inout Effects
+  ) -> Bool {
     guard window[sequence].state == .valid, !window[sequence].isVotedFor, let seat = ownSeat,
       let digest = window[sequence].proposedDigest
     else { return false }
-    if !isSelected(sequence) {
+    if !isProposedByNewView(sequence) {
       guard !isAbstaining, sequence <= lastVotable else { return false }
       if case let present = ViewID(view, in: position.epoch), preparing != present {
         preparing = present
@@ -374,7 +382,7 @@ extension Replica {
   /// replicas prepare in order, the view-changes of any quorum contain every decided block and its
   /// ancestors, so a new view never has a gap.
   @inline(__always)
-  private mutating func canPrepare(_ sequence: SequenceNumber) -> Bool {
+  private mutating func canSendCommit(_ sequence: SequenceNumber) -> Bool {
     guard !window[sequence].isPrepared,
       quorum.isReached(by: window[sequence].prepares.power + members.members[leader.index].power),
       window[sequence].state == .valid,
@@ -385,16 +393,17 @@ extension Replica {
     return followsAnchored(header)
   }
 
-  private mutating func prepare(at sequence: SequenceNumber, into effects: inout Effects) {
+  private mutating func lockAndSendCommit(at sequence: SequenceNumber, into effects: inout Effects)
+  {
     guard let proposal = window[sequence].proposal else { return }
-    recordRoundProgress()
+    resetRetransmissionBackoff()
     let digest = proposal.header.digest
     window[sequence].isPrepared = true
     window[sequence].isAnchored = true
     let certificate = PreparedCertificate(
       header: proposal.header, epoch: position.epoch, view: view, proposal: proposal.signature,
       prepares: window[sequence].prepares.votes(for: digest))
-    lock(.prepared(certificate), into: &effects)
+    persistLock(.prepared(certificate), into: &effects)
     effects.report(.prepared(sequence, digest, view))
     guard let seat = ownSeat else { return }
     let commit = sign(.commit, view: view, sequence: sequence, digest: digest)
@@ -407,31 +416,33 @@ extension Replica {
 
   /// Decides the slot if a quorum has sent commits and the block is here, and returns true if it
   /// did. A slot is decided only once, so further commits trigger nothing (F10). A missing block is
-  /// fetched by `requestMissingBlocks`.
-  private mutating func decide(at sequence: SequenceNumber, into effects: inout Effects) -> Bool {
+  /// fetched by `fetchBlocksOfNewView`.
+  private mutating func decideIfCommitted(at sequence: SequenceNumber, into effects: inout Effects)
+    -> Bool
+  {
     guard quorum.isReached(by: window[sequence].commits.power), !window[sequence].isDecided,
       let digest = window[sequence].commits.subject, let block = window[sequence].block(digest)
     else { return false }
     let certificate = CommitCertificate(
       epoch: position.epoch, view: votedView, sequence: sequence, digest: digest,
       commits: window[sequence].commits.votes(for: digest))
-    keep(Decision(certificate: certificate, block: block), into: &effects)
+    recordDecision(Decision(certificate: certificate, block: block), into: &effects)
     return true
   }
 
   /// Stores a decision from this replica's own votes or from another replica.
-  mutating func keep(_ decision: Decision, into effects: inout Effects) {
+  mutating func recordDecision(_ decision: Decision, into effects: inout Effects) {
     let sequence = decision.sequence
     let digest = decision.block.digest
     if decision.certificate.view > view {
       waitFor(view: decision.certificate.view, into: &effects)
     }
     window[sequence].decision = decision.certificate
-    window[sequence].keep(decision.block)
+    window[sequence].storeAndDropUnused(decision.block)
     if window.contains(sequence),
       window[sequence].lock.map({ $0.view < decision.certificate.view }) ?? true
     {
-      lock(.committed(decision.certificate, decision.block.header), into: &effects)
+      persistLock(.committed(decision.certificate, decision.block.header), into: &effects)
     }
     effects.append(.persist(.block(decision.block)))
     effects.append(.persist(.decided(decision.certificate)))

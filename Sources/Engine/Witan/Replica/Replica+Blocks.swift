@@ -4,16 +4,17 @@ extension Replica {
   /// Requests a block from the leader and from a few other members, preferably those that are
   /// locked on it. Only a few are asked, because each answer contains the whole block. They change
   /// with every retransmission round.
-  func requestBlock(_ digest: Digest, at sequence: SequenceNumber, into effects: inout Effects) {
+  func sendFetchBlock(_ digest: Digest, at sequence: SequenceNumber, into effects: inout Effects) {
     var peers = openedBy?.lockHolders(of: digest, at: sequence) ?? []
     if peers.isEmpty { peers = members.members.map(\.id) }
     peers.removeAll { $0 == id || $0 == currentLeader }
-    var asked = rotating(peers, count: pacemaker.widened(isLeader ? 3 : 2), for: sequence.rawValue)
+    var asked = rotatingSelection(
+      of: peers, count: pacemaker.peersToAsk(normally: isLeader ? 3 : 2), for: sequence.rawValue)
     if !isLeader { asked.append(currentLeader) }
-    requestBlock(digest, at: sequence, from: asked, into: &effects)
+    sendFetchBlock(digest, at: sequence, from: asked, into: &effects)
   }
 
-  func requestBlock(
+  func sendFetchBlock(
     _ digest: Digest, at sequence: SequenceNumber, from peers: [ReplicaID],
     into effects: inout Effects
   ) {
@@ -23,7 +24,7 @@ extension Replica {
 
   /// Requests the missing blocks that the new-view proposed again. Also requests the next block to
   /// execute if a quorum has sent commits for it, but this replica never accepted its pre-prepare.
-  mutating func requestMissingBlocks(into effects: inout Effects) {
+  mutating func fetchBlocksOfNewView(into effects: inout Effects) {
     let next = execution.executed.next
     guard window.contains(next) else { return }
     for raw in window.sequences(from: next, atMost: Self.slotsPerAnswer) {
@@ -31,13 +32,13 @@ extension Replica {
       guard let digest = window[sequence].proposedDigest, !window[sequence].isDecided,
         window[sequence].block(digest) == nil
       else { continue }
-      requestBlock(digest, at: sequence, into: &effects)
+      sendFetchBlock(digest, at: sequence, into: &effects)
     }
     guard phase == .active, !window[next].isDecided, window[next].proposal == nil,
       !window[next].commits.seats.isEmpty,
       let digest = window[next].commits.digest(reaching: quorum, members: members)
     else { return }
-    requestBlock(digest, at: next, into: &effects)
+    sendFetchBlock(digest, at: next, into: &effects)
   }
 
   /// Whether a received frame contains a block or a chunk of state that this replica isn't waiting
@@ -67,22 +68,22 @@ extension Replica {
     return window[proposal.sequence].proposedBlock?.digest == proposal.digest
   }
 
-  mutating func receive(fetched block: Block, into effects: inout Effects) -> Rejection? {
+  mutating func onBlock(_ block: Block, into effects: inout Effects) -> Rejection? {
     let sequence = block.header.height
     guard window.contains(sequence) else {
       return sequence <= window.low ? .staleSequence : .unsolicited
     }
-    if addToOpening(block, into: &effects) { return nil }
+    if storeBlockForNewView(block, into: &effects) { return nil }
     // A quorum's commits decide a block even if its proposal never arrived.
     if window[sequence].proposal == nil, !window[sequence].isDecided, !endsEpoch(before: sequence),
       window[sequence].commits.digest(reaching: quorum, members: members) == block.digest
     {
-      window[sequence].commits.count(block.digest, members: members)
-      window[sequence].keep(block)
-      advance(from: sequence, into: &effects)
+      window[sequence].commits.setCountedBlock(block.digest, members: members)
+      window[sequence].storeAndDropUnused(block)
+      advanceSlots(from: sequence, into: &effects)
       return nil
     }
-    if adopt(block, into: &effects) { return nil }
+    if storeProposedBlock(block, into: &effects) { return nil }
     // Several peers were asked for the block, so correct ones may answer after it has arrived.
     // Treat such answers as duplicates, which cost the sender nothing.
     let isHere = window[sequence].isDecided || window[sequence].block(block.digest) != nil
@@ -91,32 +92,34 @@ extension Replica {
 
   /// Stores a block whose proposal is already accepted in this view. Returns false if the block
   /// isn't missing.
-  mutating func adopt(_ block: Block, into effects: inout Effects) -> Bool {
+  mutating func storeProposedBlock(_ block: Block, into effects: inout Effects) -> Bool {
     let sequence = block.header.height
     guard window[sequence].proposedDigest == block.digest, !window[sequence].isDecided,
       window[sequence].block(block.digest) == nil
     else { return false }
-    window[sequence].keep(block)
+    window[sequence].storeAndDropUnused(block)
     effects.append(.persist(.block(block)))
     effects.append(.proposed(block))
-    advance(from: sequence, into: &effects)
+    advanceSlots(from: sequence, into: &effects)
     return true
   }
 
-  mutating func receive(
-    fetchBlock query: SignedStatement, seat: Seat, into effects: inout Effects
+  mutating func onFetchBlock(
+    _ query: SignedStatement, seat: Seat, into effects: inout Effects
   ) -> Rejection? {
     let sequence = query.statement.sequence
     let digest = query.statement.digest
-    if let fault = wrongEpoch(query.statement.epoch) { return fault }
-    guard window.keeps(sequence), let block = window[sequence].block(digest) else { return nil }
+    if let fault = epochError(for: query.statement.epoch) { return fault }
+    guard window.canStoreDecision(at: sequence), let block = window[sequence].block(digest) else {
+      return nil
+    }
     // A new view may have to propose the blocks that this replica is locked on, and must not be
     // held up by a rate limit. Each member therefore gets each locked block once per view without
     // spending tokens.
     let isFree =
       window[sequence].lockDigest == digest
       && viewChanges.servedBlocks.insert(.init(seat: seat, digest: digest)).inserted
-    guard isFree || allowances.spend(PeerAllowances.cost(of: block), by: seat, at: now) else {
+    guard isFree || allowances.takeTokens(PeerAllowances.cost(of: block), by: seat, at: now) else {
       return .overQuota
     }
     effects.append(
@@ -128,16 +131,16 @@ extension Replica {
   /// again with those requests. Each backup gets one answer for each proposal, free of its rate
   /// limit. A client can cause these queries by not sending its requests to the backups. If they
   /// cost tokens, it could exhaust the backups' rate limits and so get a correct leader replaced.
-  mutating func receive(
+  mutating func onFetchRequests(
     _ query: Sealed<MissingRequests>, seat: Seat, into effects: inout Effects
   ) -> Rejection? {
     let sequence = query.statement.sequence
-    if let fault = wrongEpoch(query.statement.epoch) { return fault }
+    if let fault = epochError(for: query.statement.epoch) { return fault }
     guard isLeader, phase == .active, query.statement.view == view else { return .staleView }
     // Answer only for a proposal that has been sent (`isVotedFor`). One that the application is
     // still validating may be withdrawn and replaced, and revealing its signature would then make
     // this leader an equivocator.
-    guard window.contains(sequence), !isSelected(sequence),
+    guard window.contains(sequence), !isProposedByNewView(sequence),
       let proposal = window[sequence].proposal,
       proposal.isVotedFor, let block = window[sequence].proposedBlock
     else { return .staleSequence }

@@ -3,14 +3,14 @@ extension Replica {
   // MARK: Votes
 
   /// Records a checkpoint whose state the host has saved, and sends this replica's vote for it.
-  mutating func takeCheckpoint(_ record: CheckpointRecord, into effects: inout Effects) {
+  mutating func recordAndSendCheckpoint(_ record: CheckpointRecord, into effects: inout Effects) {
     let summary = record.summary
     let sequence = record.summary.sequence
     execution.unsaved.removeFirst(min(1, execution.unsaved.count))
     // Ignore the checkpoint if a later one became stable while this one was being saved.
     guard sequence >= window.low else { return }
     effects.append(.persist(.checkpoint(record)))
-    checkpoints.record(record, at: now)
+    checkpoints.recordOwnState(record, at: now)
     if let seat = ownSeat, sequence > window.low {
       let vote = sign(.checkpoint, view: 0, sequence: sequence, digest: summary.digest)
       // Don't send a vote that conflicts with this replica's earlier vote for the sequence.
@@ -25,34 +25,36 @@ extension Replica {
     }
     let known = [stable, lineage.change(to: epoch.next)?.certificate]
     if let certificate = known.compactMap(\.self).first(where: { $0.sequence == sequence }) {
-      certified(certificate, into: &effects)
+      onCheckpointCertificate(certificate, into: &effects)
     } else {
-      stabilise(at: sequence, into: &effects)
+      makeStableIfCertified(at: sequence, into: &effects)
     }
   }
 
-  mutating func receive(
-    checkpoint vote: SignedStatement, seat: Seat, into effects: inout Effects
+  mutating func onCheckpoint(
+    _ vote: SignedStatement, seat: Seat, into effects: inout Effects
   ) -> Rejection? {
     let statement = vote.statement
-    if let fault = wrongEpoch(statement.epoch) { return fault }
+    if let fault = epochError(for: statement.epoch) { return fault }
     guard statement.sequence > window.low else { return .staleSequence }
     let isBeyond = statement.sequence > window.high
     let outcome =
       isBeyond
-      ? checkpoints.recordClaim(vote, seat: seat)
+      ? checkpoints.recordVoteBeyondWindow(vote, seat: seat)
       : checkpoints.add(vote, seat: seat, members: members)
-    guard outcome == .counted else { return refuse(vote, outcome, into: &effects) }
-    if !isBeyond { stabilise(at: statement.sequence, into: &effects) }
+    guard outcome == .counted else { return rejectSecondVote(vote, outcome, into: &effects) }
+    if !isBeyond { makeStableIfCertified(at: statement.sequence, into: &effects) }
     return nil
   }
 
   /// Makes a checkpoint stable if a quorum has voted for the state that this replica has (F33).
   /// Reports a divergence if the quorum voted for another state, or a split if no state can get a
   /// quorum.
-  private mutating func stabilise(at sequence: SequenceNumber, into effects: inout Effects) {
-    guard sequence > window.low, let image = checkpoints.image(at: sequence),
-      let (digest, signatures) = checkpoints.quorum(at: sequence, members: members)
+  private mutating func makeStableIfCertified(
+    at sequence: SequenceNumber, into effects: inout Effects
+  ) {
+    guard sequence > window.low, let image = checkpoints.ownState(at: sequence),
+      let (digest, signatures) = checkpoints.stateWithQuorum(at: sequence, members: members)
     else {
       if let split = checkpoints.findSplit(at: sequence, members: members) {
         effects.report(.split(split))
@@ -60,10 +62,10 @@ extension Replica {
       return
     }
     guard digest == image.summary.digest else {
-      diverged(at: sequence, own: image.summary.digest, certified: digest, into: &effects)
+      onDivergence(at: sequence, own: image.summary.digest, certified: digest, into: &effects)
       return
     }
-    certified(
+    onCheckpointCertificate(
       CheckpointCertificate(
         summary: image.summary, epoch: position.epoch, signatures: signatures),
       into: &effects)
@@ -74,31 +76,34 @@ extension Replica {
 
   /// Handles a checkpoint certificate that came from another replica, for example in a view-change
   /// or a manifest. It moves the window even if this replica's execution still has to catch up.
-  mutating func learn(_ certificate: CheckpointCertificate, into effects: inout Effects) {
+  mutating func onPeerCheckpointCertificate(
+    _ certificate: CheckpointCertificate, into effects: inout Effects
+  ) {
     guard certificate.sequence > window.low,
       certificate.epoch == position.epoch || certificate.summary.epoch == position.epoch
     else { return }
-    certified(certificate, into: &effects)
+    onCheckpointCertificate(certificate, into: &effects)
   }
 
   /// Handles a checkpoint's certificate, from this replica's own votes or from others.
-  private mutating func certified(
+  private mutating func onCheckpointCertificate(
     _ certificate: CheckpointCertificate, into effects: inout Effects
   ) {
-    leaveIfSuperseded(by: certificate, into: &effects)
+    leaveViewIfSuperseded(by: certificate, into: &effects)
     let sequence = certificate.sequence
     guard sequence >= window.low else { return }
-    let image = checkpoints.image(at: sequence)
+    let image = checkpoints.ownState(at: sequence)
     if let image, image.summary.digest != certificate.summary.digest {
-      diverged(
+      onDivergence(
         at: sequence, own: image.summary.digest, certified: certificate.summary.digest,
         into: &effects)
       return
     }
     if let image {
-      checkpoints.becomeStable(image, at: now)
+      checkpoints.makeStable(image, at: now)
       if let members = image.nextMembers {
-        _ = learn(EpochChange(certificate: certificate, members: members), into: &effects)
+        _ = recordEpochChange(
+          EpochChange(certificate: certificate, members: members), into: &effects)
       }
     }
     // Within its epoch, a replica adopts the checkpoint even if it lacks the state. It enters the
@@ -107,13 +112,13 @@ extension Replica {
     guard let next = position(after: certificate), position.precedes(next),
       image != nil || next.epoch == position.epoch
     else { return }
-    move(to: next, into: &effects)
+    persistAndAdopt(next, into: &effects)
     resumeAfterWindowMove(into: &effects)
   }
 
   /// Adds a verified change of members to the lineage and to the journal. Returns false, and does
   /// nothing, unless the change leads to the epoch after the latest known one.
-  mutating func learn(_ change: EpochChange, into effects: inout Effects) -> Bool {
+  mutating func recordEpochChange(_ change: EpochChange, into effects: inout Effects) -> Bool {
     guard lineage.add(change) else { return false }
     effects.append(.persist(.epoch(change)))
     return true
@@ -125,7 +130,7 @@ extension Replica {
   ///
   /// If this replica is the leader, it has to leave before the journal records the certificate. It
   /// might otherwise propose on top of a block from another view, which would make it look faulty.
-  private mutating func leaveIfSuperseded(
+  private mutating func leaveViewIfSuperseded(
     by certificate: CheckpointCertificate, into effects: inout Effects
   ) {
     guard phase == .active, certificate.epoch == position.epoch,
@@ -133,26 +138,26 @@ extension Replica {
       let proposed = window[certificate.sequence].proposedDigest,
       proposed != certificate.summary.lastBlock
     else { return }
-    leave(for: view.next, because: .superseded, into: &effects)
+    sendViewChange(for: view.next, because: .superseded, into: &effects)
   }
 
   // MARK: Moving on
 
   /// Records a later position in the journal, and adopts it. Call `resumeAfterWindowMove` next.
-  mutating func move(to next: Position, into effects: inout Effects) {
+  mutating func persistAndAdopt(_ next: Position, into effects: inout Effects) {
     guard let certificate = next.stable, position.precedes(next) else { return }
     effects.append(.persist(.stable(certificate)))
     effects.report(.stable(certificate))
-    returnRequests(upTo: next.low, into: &effects)
+    returnRequestsToMempool(upTo: next.low, into: &effects)
     let isNewEpoch = next.epoch > position.epoch
     if isNewEpoch {
-      pacemaker.endView(of: currentLeader, isTimeout: false, among: members)
-      if rejoining != nil { limitRejoiningToEpoch() }
+      pacemaker.adjustBackoffAfterView(of: currentLeader, isTimeout: false, among: members)
+      if rejoining != nil { boundForgottenVotesAtEpochEnd() }
     }
     adopt(next)
     effects.append(.adopted(position))
     guard isNewEpoch else { return }
-    beginTerm(into: &effects)
+    resetForEnteredView(into: &effects)
     // This replica refused the new epoch's messages until it entered that epoch. Send a status so
     // that the members retransmit them.
     if !isFollower { sendStatus(into: &effects) }
@@ -163,7 +168,9 @@ extension Replica {
   /// Returns to the mempool the requests of undecided proposals up to a new stable checkpoint. This
   /// replica doesn't know whether those blocks were decided, so their requests may still have to be
   /// proposed.
-  private mutating func returnRequests(upTo end: SequenceNumber, into effects: inout Effects) {
+  private mutating func returnRequestsToMempool(
+    upTo end: SequenceNumber, into effects: inout Effects
+  ) {
     var requests: [Request] = []
     for raw in window.sequences where raw <= end.rawValue {
       let sequence = SequenceNumber(raw)
@@ -177,9 +184,9 @@ extension Replica {
 
   /// Continues with everything that waited for the window to move.
   mutating func resumeAfterWindowMove(into effects: inout Effects) {
-    dismissVerdicts(upTo: window.low, into: &effects)
-    proposeAgain(into: &effects)
-    advance(from: window.low.next, into: &effects)
+    cancelValidations(upTo: window.low, into: &effects)
+    reproposeSelectedBlocks(into: &effects)
+    advanceSlots(from: window.low.next, into: &effects)
     handleEarlyMessages(into: &effects)
   }
 
@@ -187,19 +194,19 @@ extension Replica {
 
   /// Handles the discovery that this replica's state differs from the certified one. The replica
   /// stops executing blocks and answering clients, and fetches the certified state.
-  private mutating func diverged(
+  private mutating func onDivergence(
     at sequence: SequenceNumber, own: Digest, certified: Digest, into effects: inout Effects
   ) {
     guard execution.isTrusted else { return }
     effects.report(.diverged(sequence, own: own, certified: certified))
-    distrustState(into: &effects)
+    distrustAndFetchState(into: &effects)
   }
 
   /// Marks this replica's state as unusable, and asks peers for a certified one. A state transfer
   /// in progress is abandoned, because it may rely on pages of the distrusted state.
-  mutating func distrustState(into effects: inout Effects) {
+  mutating func distrustAndFetchState(into effects: inout Effects) {
     execution.isTrusted = false
     transfer.end()
-    askForManifest(into: &effects)
+    sendManifestQueries(into: &effects)
   }
 }

@@ -12,15 +12,15 @@ extension Replica {
   mutating func earlyOrStale(
     _ statement: Statement, _ message: Verified<Message>
   ) -> EarlyOrStale? {
-    if let fault = wrongEpoch(statement.epoch) { return EarlyOrStale(rejection: fault) }
+    if let fault = epochError(for: statement.epoch) { return EarlyOrStale(rejection: fault) }
     guard statement.view == view, phase == .active else {
       return EarlyOrStale(
-        rejection: statement.view < view ? .staleView : keepEarly(message, or: .futureView))
+        rejection: statement.view < view ? .staleView : storeEarlyMessage(message, or: .futureView))
     }
     guard window.contains(statement.sequence) else {
       let isStale = statement.sequence <= window.low
       return EarlyOrStale(
-        rejection: isStale ? .staleSequence : keepEarly(message, or: .aboveWindow))
+        rejection: isStale ? .staleSequence : storeEarlyMessage(message, or: .aboveWindow))
     }
     return nil
   }
@@ -39,7 +39,7 @@ extension Replica {
       || statement.kind == .commit && window[sequence].isDecided
   }
 
-  mutating func keepEarly(
+  mutating func storeEarlyMessage(
     _ message: Verified<Message>, or rejection: Rejection
   ) -> Rejection? {
     guard let seat = message.seat, let statement = message.value.signed?.statement else {
@@ -50,7 +50,7 @@ extension Replica {
     guard statement.sequence.distance(after: window.high) <= parameters.window else {
       return rejection
     }
-    return early.keep(message, from: seat) ? nil : rejection
+    return early.store(message, from: seat) ? nil : rejection
   }
 
   /// Handles stored messages again after a view has opened or the window has moved.
@@ -58,12 +58,12 @@ extension Replica {
     for message in early.drain() {
       let rejection: Rejection? =
         switch message.value {
-        case .prepare(let vote): receive(prepare: vote, as: message, into: &effects)
-        case .commit(let vote): receive(commit: vote, as: message, into: &effects)
-        case .prePrepare(let proposal): receive(proposal, as: message, into: &effects)
+        case .prepare(let vote): onPrepare(vote, as: message, into: &effects)
+        case .commit(let vote): onCommit(vote, as: message, into: &effects)
+        case .prePrepare(let proposal): onPrePrepare(proposal, as: message, into: &effects)
         default: nil
         }
-      if let rejection { reject(message, rejection, into: &effects) }
+      if let rejection { reportAndChargeRejected(message, rejection, into: &effects) }
     }
   }
 }

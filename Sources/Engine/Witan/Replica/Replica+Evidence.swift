@@ -3,26 +3,29 @@ extension Replica {
   /// statements is also broadcast, so that the others stop following a convicted leader too.
   /// Evidence of an omitted lock isn't broadcast, because it contains a whole view-change and is
   /// large.
-  mutating func convict(_ proof: Evidence, into effects: inout Effects) {
-    guard keep(proof, into: &effects), ownSeat != nil, case .conflict = proof else { return }
+  mutating func storeAndSendEvidence(_ proof: Evidence, into effects: inout Effects) {
+    guard storeEvidence(proof, into: &effects), ownSeat != nil, case .conflict = proof else {
+      return
+    }
     effects.append(.send(.evidence(seal(.evidence, proof, view: 0, sequence: 0)), to: nil))
   }
 
   /// Stores evidence that another member found.
-  mutating func receive(_ proof: Evidence, into effects: inout Effects) -> Rejection? {
-    guard keep(proof, into: &effects) else { return .duplicate }
-    if !isLeader, proof.culprit == currentLeader, evidence.convicts(members[leader].key) {
-      suspect(.equivocated, into: &effects)
+  mutating func onEvidence(_ proof: Evidence, into effects: inout Effects) -> Rejection? {
+    guard storeEvidence(proof, into: &effects) else { return .duplicate }
+    if !isLeader, proof.culprit == currentLeader, evidence.hasEvidence(against: members[leader].key)
+    {
+      suspectLeader(.equivocated, into: &effects)
     }
     return nil
   }
 
   /// Stores and reports evidence. Returns false if the culprit's key isn't known, or if evidence of
   /// the same kind against it is already stored for that epoch or a later one.
-  private mutating func keep(_ proof: Evidence, into effects: inout Effects) -> Bool {
+  private mutating func storeEvidence(_ proof: Evidence, into effects: inout Effects) -> Bool {
     guard let members = verifier.members(of: proof.epoch),
       let key = members.seat(of: proof.culprit).map({ members[$0].key }),
-      evidence.keep(proof, against: key)
+      evidence.store(proof, against: key)
     else { return false }
     effects.report(.evidence(proof))
     return true
@@ -33,8 +36,9 @@ extension Replica {
   mutating func checkForOmission(
     _ viewChange: ViewChange, seat: Seat, into effects: inout Effects
   ) {
-    for commit in commitsSeen(of: seat) where viewChange.excuse(for: commit.statement) == nil {
-      convict(.omission(commit: commit, viewChange: viewChange), into: &effects)
+    for commit in commitsSeen(of: seat)
+    where viewChange.reasonToOmitLock(of: commit.statement) == nil {
+      storeAndSendEvidence(.omission(commit: commit, viewChange: viewChange), into: &effects)
       return
     }
   }
@@ -52,7 +56,7 @@ extension Replica {
       guard let vote = window[sequence].commits.vote(of: seat), vote.digest != certificate.digest
       else { continue }
       let signer = members[seat].id
-      convict(
+      storeAndSendEvidence(
         .conflict(
           signedStatement(.commit, vote, view: votedView, at: sequence, by: signer),
           SignedStatement(
@@ -76,7 +80,7 @@ extension Replica {
       let proposals = [
         (accepted.header.digest, accepted.signature), (header.digest, certificate.proposal),
       ].map { signedStatement(.prePrepare, $0, view: votedView, at: header.height, by: signer) }
-      convict(.conflict(proposals[0], proposals[1]), into: &effects)
+      storeAndSendEvidence(.conflict(proposals[0], proposals[1]), into: &effects)
     }
   }
 

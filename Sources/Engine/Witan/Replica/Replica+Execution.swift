@@ -31,34 +31,34 @@ extension Replica {
 
   /// Records that the application has executed a block. If a checkpoint follows the block,
   /// `checkpointBytes` is the size of the changes that have to be saved for it.
-  mutating func executed(_ sequence: SequenceNumber, checkpointBytes: Int?) -> Rejection? {
+  mutating func onExecuted(_ sequence: SequenceNumber, checkpointBytes: Int?) -> Rejection? {
     guard let block = execution.inFlight, block.header.height == sequence else {
       return .unexpectedAnswer
     }
     execution.inFlight = nil
     execution.executed = sequence
     execution.lastBlock = block.digest
-    recordRoundProgress()
+    resetRetransmissionBackoff()
     pacemaker.recordProgress(at: now)
     if let checkpointBytes { execution.unsaved.append(checkpointBytes) }
     return nil
   }
 
   /// Handles a decided block with its certificate from another replica.
-  mutating func receive(_ decision: Decision, into effects: inout Effects) -> Rejection? {
+  mutating func onDecision(_ decision: Decision, into effects: inout Effects) -> Rejection? {
     let sequence = decision.sequence
     // Refuse a block of another epoch. This replica must enter a later epoch before it executes
     // that epoch's blocks, because its checkpoint votes name the epoch that it is in.
-    if let fault = wrongEpoch(decision.certificate.epoch) { return fault }
+    if let fault = epochError(for: decision.certificate.epoch) { return fault }
     // Refuse a block beyond a possible end of the epoch. The members may have changed there, and a
     // certificate from former members proves nothing about later blocks.
     guard !endsEpoch(before: sequence) else { return .aboveWindow }
     checkForConflict(decision.certificate, into: &effects)
     guard sequence > execution.executed, !window.isDecided(sequence) else { return .duplicate }
-    guard window.keeps(sequence) else { return .aboveWindow }
-    keep(decision, into: &effects)
-    advance(from: sequence, into: &effects)
-    advance(from: sequence.next, into: &effects)
+    guard window.canStoreDecision(at: sequence) else { return .aboveWindow }
+    recordDecision(decision, into: &effects)
+    advanceSlots(from: sequence, into: &effects)
+    advanceSlots(from: sequence.next, into: &effects)
     return nil
   }
 }

@@ -5,7 +5,7 @@ extension Replica {
   /// Replaces a slot's lock, and writes the block and then the lock to the journal. Every lock must
   /// be written, because a restart restores only written locks and doesn't derive them from other
   /// records.
-  mutating func lock(_ lock: Lock, into effects: inout Effects) {
+  mutating func persistLock(_ lock: Lock, into effects: inout Effects) {
     let sequence = lock.header.height
     window[sequence].lock = lock
     if let block = window[sequence].block(lock.digest) { effects.append(.persist(.block(block))) }
@@ -46,6 +46,6 @@ extension Replica {
     guard let decision = window[sequence].decided, let old = window[sequence].lock, !old.isDecided,
       old.view < view
     else { return }
-    lock(.committed(decision.certificate, decision.block.header), into: &effects)
+    persistLock(.committed(decision.certificate, decision.block.header), into: &effects)
   }
 }

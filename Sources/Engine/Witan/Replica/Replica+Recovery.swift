@@ -7,13 +7,13 @@ extension Replica {
   /// checkpoint are restored as well.
   mutating func restore(_ recovery: Journal.Recovery, from checkpoint: TrustedCheckpoint?) {
     if let image = recovery.foundation {
-      checkpoints.becomeStable(image, at: now)
+      checkpoints.makeStable(image, at: now)
       execution.executed = image.summary.sequence
       execution.lastBlock = image.summary.lastBlock
     }
     if let next = recovery.foundationCertificate.flatMap({ position(after: $0) }) { adopt(next) }
     if let checkpoint, let next = position(after: checkpoint.certificate), position.precedes(next) {
-      lineage.begin(with: checkpoint)
+      lineage.prependEpochChange(from: checkpoint)
       adopt(next)
     }
     // Adopt the journal's latest stable checkpoint only if it is in the epoch reached so far. A
@@ -24,13 +24,13 @@ extension Replica {
     preparing = recovery.preparing
     viewAtRestart = recovery.preparing
     restoreView(recovery)
-    restoreVotes(on: recovery.images.map(\.summary))
+    restoreCheckpointVotes(on: recovery.images.map(\.summary))
     for slot in recovery.slots { restore(slot) }
   }
 
   /// Restores this replica's checkpoint votes from its saved states, so that it can't sign a
   /// different state for the same sequence. If a sequence has several states, the first one counts.
-  private mutating func restoreVotes(on summaries: [CheckpointSummary]) {
+  private mutating func restoreCheckpointVotes(on summaries: [CheckpointSummary]) {
     guard let seat = ownSeat else { return }
     // Skip states beyond a possible end of this epoch. A crash during a state transfer may leave a
     // later epoch's state in the journal without its certificate. Signing that state as a member of
@@ -65,13 +65,13 @@ extension Replica {
     {
       view = left.statement.view
       phase = .changingView
-      viewChanges.keep(left, from: seat)
+      viewChanges.store(left, from: seat)
     }
   }
 
   private mutating func restore(_ records: Journal.Recovery.SlotRecords) {
     let sequence = records.sequence
-    guard window.keeps(sequence) else { return }
+    guard window.canStoreDecision(at: sequence) else { return }
     let lock = records.lock?.epoch == position.epoch ? records.lock : nil
     if let decision = records.decision(in: position.epoch), lock != nil || sequence <= window.low {
       window[sequence].decision = decision.certificate
@@ -98,28 +98,30 @@ extension Replica {
 
   /// After a restart, sends the view-change or the commits that follow from the journal again,
   /// because they may not have left before the crash. They are the same statements as before.
-  mutating func resume(into effects: inout Effects) {
+  mutating func resendAfterRestart(into effects: inout Effects) {
     guard phase == .active else {
       if let viewChange = ownViewChange {
         effects.append(.send(.viewChange(viewChange), to: nil))
         // Check for a quorum at once: if this replica alone has a quorum's voting power, no other
         // view-change needs to arrive.
-        viewChangesGathered(into: &effects)
+        checkForViewChangeQuorum(into: &effects)
       } else {
         viewChanges.openingSince = now
       }
       return
     }
-    // Restore the votes of all slots before advancing any, because `advance` also votes in the
+    // Restore the votes of all slots before advancing any, because `advanceSlots` also votes in the
     // slots after the given one.
     let sequences = window.sequences.map(SequenceNumber.init).filter(window.contains)
     for sequence in sequences where window[sequence].proposal != nil {
-      resumeVotes(at: sequence, into: &effects)
+      restoreSlotAndResendCommit(at: sequence, into: &effects)
     }
-    for sequence in sequences { advance(from: sequence, into: &effects) }
+    for sequence in sequences { advanceSlots(from: sequence, into: &effects) }
   }
 
-  private mutating func resumeVotes(at sequence: SequenceNumber, into effects: inout Effects) {
+  private mutating func restoreSlotAndResendCommit(
+    at sequence: SequenceNumber, into effects: inout Effects
+  ) {
     guard let seat = ownSeat, let digest = window[sequence].proposedDigest else { return }
     // The journal records no times, so the time-out for this proposal starts again. A leader marks
     // its own proposal as sent, and repeats it only when a backup asks for it.
@@ -132,7 +134,7 @@ extension Replica {
       certificate.header.digest == digest, followsAnchored(certificate.header)
     else { return }
     // This replica prepared the block before the restart, so mark it as valid and prepared here.
-    // `advance` might not get to that, because an earlier slot may end the view first.
+    // `advanceSlots` might not get to that, because an earlier slot may end the view first.
     window[sequence].proposal?.state = .valid
     window[sequence].isPrepared = true
     window[sequence].isAnchored = true

@@ -8,7 +8,7 @@ extension Replica {
     guard !canExecuteNext else { return false }
     if verifier.latestEpoch > position.epoch { return true }
     return (stable?.sequence ?? 0) > execution.executed
-      || checkpoints.credibleClaim(above: execution.executed, members: members) != nil
+      || checkpoints.credibleCheckpoint(above: execution.executed, members: members) != nil
   }
 
   /// Whether this replica isn't a member of the latest known epoch, in which case no peer would
@@ -28,7 +28,7 @@ extension Replica {
 
   /// Asks up to three peers, which change each time, for a manifest: their latest stable checkpoint
   /// and the changes of members that lead to it.
-  mutating func askForManifest(into effects: inout Effects) {
+  mutating func sendManifestQueries(into effects: inout Effects) {
     // Besides the current members, ask the signers of the stable checkpoint and the latest known
     // members. If this replica started from the last checkpoint of an epoch, its signers may be the
     // only ones with a state. After further changes, only the latest members may have a recent one.
@@ -60,8 +60,9 @@ extension Replica {
 
   // MARK: Serving
 
-  mutating func receive(_ query: Sealed<StateQuery>, into effects: inout Effects) -> Rejection? {
-    let payer = account(of: query.signer)
+  mutating func onFetchState(_ query: Sealed<StateQuery>, into effects: inout Effects) -> Rejection?
+  {
+    let payer = rateLimitIndex(of: query.signer)
     let sequence = query.statement.sequence
     // Serve pages only to members of the latest known epoch. Pages contain private tables, and a
     // removed member must not read rows that were written after its removal.
@@ -69,9 +70,9 @@ extension Replica {
     let pages = isMember ? query.body.pages : []
     // If the requested state is no longer kept, the query costs more, because a manifest is sent
     // too. The pages are still looked up, since later states share most of them.
-    let isKept = !pages.isEmpty && checkpoints.servable(at: sequence) != nil
+    let isKept = !pages.isEmpty && checkpoints.servableState(at: sequence) != nil
     let cost = isKept ? PeerAllowances.chunkCost : PeerAllowances.manifestCost
-    guard allowances.spend(cost, by: payer, at: now) else { return .overQuota }
+    guard allowances.takeTokens(cost, by: payer, at: now) else { return .overQuota }
     // Send a manifest if the peer should learn of another state, or if it is in an earlier epoch.
     // It can't verify the signature on the pages until it knows the signer's epoch.
     if !isKept || query.body.knownEpoch < position.epoch {
@@ -81,14 +82,14 @@ extension Replica {
       if isMember { checkpoints.recordOffer(to: payer, at: now) }
       return nil
     }
-    checkpoints.recordAsked(for: sequence, by: payer, at: now)
+    checkpoints.recordFetch(of: sequence, by: payer, at: now)
     effects.append(
       .serve(ChunkTicket(sequence: sequence, query: query.body, replica: query.signer)))
     return nil
   }
 
   /// Sends pages of the state to the replica that requested them.
-  mutating func send(_ pages: [Page], for ticket: ChunkTicket, into effects: inout Effects) {
+  mutating func sendChunk(_ pages: [Page], for ticket: ChunkTicket, into effects: inout Effects) {
     // Check the requester's admission again, because it may have been removed while the pages were
     // being read.
     let mayRead =
@@ -97,12 +98,12 @@ extension Replica {
     guard !pages.isEmpty, mayRead else { return }
     let chunk = StateChunk(query: ticket.query.statementDigest, pages: pages)
     if ticket.isForFeed {
-      return send(.chunk(chunk), at: ticket.sequence, to: ticket.replica, into: &effects)
+      return sendFeed(.chunk(chunk), at: ticket.sequence, to: ticket.replica, into: &effects)
     }
     // Choose an epoch for the signature that the requester can verify. It has the certificate of
     // the state that it fetches, so it knows the members up to that state's epoch.
     let knownEpoch =
-      checkpoints.servable(at: ticket.sequence)?.summary.epoch ?? ticket.query.knownEpoch
+      checkpoints.servableState(at: ticket.sequence)?.summary.epoch ?? ticket.query.knownEpoch
     let sealed = seal(.chunk, chunk, sequence: ticket.sequence, for: knownEpoch)
     effects.append(.send(.chunk(sealed), to: ticket.replica))
   }
@@ -110,13 +111,13 @@ extension Replica {
   /// Sends the latest certified state that this replica can serve, and the epoch changes that lead
   /// to it. A removed member gets only the changes.
   func sendManifest(to peer: ReplicaID, knownEpoch: Epoch, into effects: inout Effects) {
-    let manifest = manifest(after: knownEpoch, offeringState: lineage.hasMember(peer))
+    let manifest = makeManifest(after: knownEpoch, offeringState: lineage.hasMember(peer))
     let certificate = manifest.certificate
     guard certificate != nil || !manifest.lineage.isEmpty else { return }
     // If the manifest contains only changes of members, sign it in the last epoch that these lead
     // to. The peer may not know any later epoch, and couldn't verify the signature.
     let epoch = certificate == nil ? manifest.lineage.last?.certificate.summary.epoch : nil
-    let (identity, signer) = identity(in: epoch ?? position.epoch, for: knownEpoch)
+    let (identity, signer) = signingEpochAndKey(in: epoch ?? position.epoch, for: knownEpoch)
     effects.append(
       .send(
         .manifest(
@@ -129,7 +130,7 @@ extension Replica {
   /// A manifest for a peer that knows the members up to `knownEpoch`, with at most `Bounds.lineage`
   /// later changes of members. It offers a state only if all changes fit, because the peer needs
   /// them to verify the state's certificate.
-  func manifest(after knownEpoch: Epoch, offeringState: Bool) -> Manifest {
+  func makeManifest(after knownEpoch: Epoch, offeringState: Bool) -> Manifest {
     let steps = lineage.changes(after: knownEpoch)
     return Manifest(
       lineage: Array(steps.prefix(Bounds.lineage)),
@@ -140,7 +141,7 @@ extension Replica {
   func seal<Body>(
     _ kind: StatementKind, _ body: Body, sequence: SequenceNumber, for knownEpoch: Epoch
   ) -> Sealed<Body> {
-    let (epoch, signer) = identity(in: position.epoch, for: knownEpoch)
+    let (epoch, signer) = signingEpochAndKey(in: position.epoch, for: knownEpoch)
     return Sealed(
       kind, body, epoch: epoch, view: view, sequence: sequence, by: id, with: signer, chain: chain)
   }
@@ -149,7 +150,7 @@ extension Replica {
   /// that isn't a member there signs as a member of an earlier epoch that the peer knows. It must
   /// still be able to answer, because it may be the only replica with the last blocks or the final
   /// state of that earlier epoch.
-  private func identity(in epoch: Epoch, for knownEpoch: Epoch) -> (Epoch, Signer) {
+  private func signingEpochAndKey(in epoch: Epoch, for knownEpoch: Epoch) -> (Epoch, Signer) {
     if let signer = lineage.members(of: epoch).flatMap({ keyring.key(of: id, among: $0) }) {
       return (epoch, signer)
     }
@@ -166,16 +167,16 @@ extension Replica {
 
   /// The stable certificate, if this replica can serve its state.
   var servableCertificate: CheckpointCertificate? {
-    stable.flatMap { checkpoints.servable(at: $0.sequence) == nil ? nil : $0 }
+    stable.flatMap { checkpoints.servableState(at: $0.sequence) == nil ? nil : $0 }
   }
 
   // MARK: Fetching
 
-  mutating func receive(
+  mutating func onManifest(
     _ manifest: Manifest, from peer: ReplicaID, into effects: inout Effects
   ) -> Rejection? {
     var isNew = false
-    for change in manifest.lineage where learn(change, into: &effects) { isNew = true }
+    for change in manifest.lineage where recordEpochChange(change, into: &effects) { isNew = true }
     // Check again that the certificate lies within its signers' epoch. The manifest may have been
     // verified before this replica learned where that epoch ended.
     if let fault = manifest.certificate.flatMap({ verifier.termFault(of: $0) }) {
@@ -185,13 +186,13 @@ extension Replica {
     // A replica that has executed up to there, but missed the votes, can then enter the next epoch
     // without a state transfer.
     if let end = manifest.lineage.first(where: { $0.certificate.epoch == position.epoch }) {
-      learn(end.certificate, into: &effects)
+      onPeerCheckpointCertificate(end.certificate, into: &effects)
     }
     guard var certificate = manifest.certificate else {
       // The manifest offers no state, so more changes of members may follow. Ask again only if this
       // one contained a new change, or a faulty peer could trigger endless queries.
       guard isNew else { return .duplicate }
-      askForManifest(into: &effects)
+      sendManifestQueries(into: &effects)
       return nil
     }
     // If a certificate for the same state is already known, use that one. The signatures aren't
@@ -202,16 +203,16 @@ extension Replica {
     } else if lineage.members(of: certificate.epoch) == nil {
       return .unsolicited
     }
-    learn(certificate, into: &effects)
+    onPeerCheckpointCertificate(certificate, into: &effects)
     // Ignore the offer unless the members that the state names are known. A peer can send the last
     // state of an epoch without the next members. Installing it would let this replica vote beyond
     // the end of its epoch.
     guard let target = position(after: certificate) else { return .unsolicited }
-    return receive(offer: target, from: peer, into: &effects)
+    return onStateOffer(target, from: peer, into: &effects)
   }
 
-  private mutating func receive(
-    offer: Position, from peer: ReplicaID, into effects: inout Effects
+  private mutating func onStateOffer(
+    _ offer: Position, from peer: ReplicaID, into effects: inout Effects
   ) -> Rejection? {
     let lastChange = lineage.change(to: verifier.latestEpoch)?.certificate
     for case let certificate? in [offer.stable, stable, lastChange] {
@@ -238,7 +239,7 @@ extension Replica {
       else {
         guard let root = transfer.redirectProbe(of: peer, to: offer) else { return .duplicate }
         let probe = StateQuery(pages: [root], knownEpoch: verifier.latestEpoch)
-        send(probe, about: offer.low, to: peer, into: &effects)
+        sendFetchState(probe, about: offer.low, to: peer, into: &effects)
         return nil
       }
       next = other
@@ -292,16 +293,18 @@ extension Replica {
     let probe = transfer.nextProbe(
       peers: peers, knownEpoch: verifier.latestEpoch, now: now, timeout: fetchTimeout)
     for case (let query, let peer)? in questions + [probe] {
-      send(query, about: certificate.sequence, to: peer, into: &effects)
+      sendFetchState(query, about: certificate.sequence, to: peer, into: &effects)
     }
     timers.set(.fetch, at: now + fetchTimeout)
   }
 
-  private mutating func send(
+  private mutating func sendFetchState(
     _ query: StateQuery, about sequence: SequenceNumber, to peer: ReplicaID,
     into effects: inout Effects
   ) {
-    guard !isFollower else { return ask(peer, to: .fetch(query), at: sequence, into: &effects) }
+    guard !isFollower else {
+      return sendToSource(peer, to: .fetch(query), at: sequence, into: &effects)
+    }
     let key = lineage.latestMembers.flatMap { keyring.key(of: id, among: $0) } ?? signer
     effects.append(.send(.fetchState(seal(query, sequence: sequence, with: key)), to: peer))
   }
@@ -310,10 +313,10 @@ extension Replica {
   /// time out.
   private var fetchTimeout: Micros { pacemaker.retransmission * 2 }
 
-  mutating func receive(
+  mutating func onChunk(
     _ chunk: StateChunk, from peer: ReplicaID, into effects: inout Effects
   ) -> Rejection? {
-    guard let isValid = transfer.settle(chunk, from: peer, at: now) else {
+    guard let isValid = transfer.matchWithQuery(chunk, from: peer, at: now) else {
       return .unsolicited
     }
     if isValid {
@@ -327,7 +330,7 @@ extension Replica {
 
   /// Handles the host's report that it has installed a transferred state. If the installation
   /// failed, the transfer ends, and a later manifest starts a new one.
-  mutating func installed(
+  mutating func onInstalled(
     _ sequence: SequenceNumber, succeeded: Bool, into effects: inout Effects
   ) -> Rejection? {
     guard transfer.isInstalling, let target = transfer.target, let certificate = target.stable,
@@ -338,25 +341,25 @@ extension Replica {
     guard succeeded else { return nil }
     transfer.forgetOffers()
     timers.cancel(.fetch)
-    checkpoints.forgetImages()
+    checkpoints.forgetOwnStates()
     execution = ExecutionState(lastBlock: summary.lastBlock)
     execution.executed = sequence
     let record = CheckpointRecord(
       summary: summary, nextMembers: certificate.endsEpoch ? target.members : nil)
-    checkpoints.becomeStable(record, at: now)
+    checkpoints.makeStable(record, at: now)
     effects.append(.persist(.checkpoint(record)))
     effects.report(.transferEnded(summary))
-    recordRoundProgress()
+    resetRetransmissionBackoff()
     pacemaker.recordProgress(at: now)
     let epoch = position.epoch
     if position.precedes(target) {
-      move(to: target, into: &effects)
+      persistAndAdopt(target, into: &effects)
     } else {
       // The window has already moved to this checkpoint or beyond. Write the certificate again,
       // because a restart uses the installed state only if the journal has its certificate too.
       effects.append(.persist(.stable(certificate)))
     }
-    if position.epoch == epoch { offerProposalsAnew(into: &effects) }
+    if position.epoch == epoch { reportProposedRequests(into: &effects) }
     resumeAfterWindowMove(into: &effects)
     return nil
   }
@@ -364,7 +367,7 @@ extension Replica {
   /// Tells the host which requests are still proposed after a state was installed: only those in
   /// the window's blocks. Requests that were proposed below the installed state may or may not have
   /// been executed in it, so the host checks all waiting requests again.
-  private mutating func offerProposalsAnew(into effects: inout Effects) {
+  private mutating func reportProposedRequests(into effects: inout Effects) {
     effects.append(.beganView)
     for raw in window.sequences {
       if let block = window[SequenceNumber(raw)].proposedBlock { effects.append(.proposed(block)) }

@@ -14,8 +14,8 @@ extension Replica {
 
   /// Resets the back-off of the retransmission rounds, after progress or a change of view. If the
   /// rounds had backed off, the next one is scheduled after the normal interval.
-  mutating func recordRoundProgress() {
-    if pacemaker.recordRoundProgress() { timers.set(.status, at: now + tick) }
+  mutating func resetRetransmissionBackoff() {
+    if pacemaker.resetRetransmissionBackoff() { timers.set(.status, at: now + tick) }
   }
 
   /// The interval of the status timer: the time until the next retransmission round or the next
@@ -24,10 +24,10 @@ extension Replica {
 
   /// Runs when the status timer fires. Sends the status if it is due, and in a retransmission round
   /// also requests the blocks, view-changes and certificates that this replica lacks.
-  mutating func beginRound(into effects: inout Effects) {
+  mutating func onStatusTimer(into effects: inout Effects) {
     guard !isFollower else {
       rounds.number &+= 1
-      beginFeedRound(into: &effects)
+      rotateSourceAndSubscribe(into: &effects)
       return timers.set(.status, at: now + feedRound)
     }
     let isRegular = now - max(rounds.start, rounds.regularAt) >= Self.regularInterval
@@ -41,12 +41,12 @@ extension Replica {
       rounds.beganAt = now
     }
     defer {
-      pacemaker.measure(at: id, among: members)
+      pacemaker.updateQuorumRoundTrip(at: id, among: members)
       timers.set(.status, at: now + tick)
     }
     // A replica that can't vote may not know which of its keys the current members accept, so it
     // tries a different key each time.
-    if ownSeat == nil { keyring.select(forRound: isRegular ? rounds.regulars : rounds.number) }
+    if ownSeat == nil { keyring.switchKey(forRound: isRegular ? rounds.regulars : rounds.number) }
     let isStuck = phase == .changingView || isBehind || isWaiting || rejoining != nil
     if isStuck && isRound || isRegular { sendStatus(into: &effects) }
     guard isRound else { return }
@@ -55,11 +55,11 @@ extension Replica {
       // other message (F21).
       effects.append(.send(.viewChange(viewChange), to: nil))
     }
-    requestMissingBlocks(into: &effects)
-    fetchNamed(into: &effects)
+    fetchBlocksOfNewView(into: &effects)
+    fetchMissingViewChanges(into: &effects)
     if phase == .changingView, isLeader {
       viewChanges.requestedBlocks.removeAll()
-      viewChangesGathered(into: &effects)
+      checkForViewChangeQuorum(into: &effects)
     }
     // At the high watermark or a possible end of the epoch, execution needs a checkpoint
     // certificate to continue. Ask for the certificate itself, in a manifest, because members that
@@ -70,21 +70,23 @@ extension Replica {
     // idle network, no later checkpoint will replace one whose votes this replica has missed.
     let lacksCertificate =
       isRegular && executed > window.low
-      && checkpoints.image(at: executed) != nil
+      && checkpoints.ownState(at: executed) != nil
       && now - pacemaker.progressAt >= pacemaker.retransmission
     let isLacking = (needsTransfer || waitsForCertificate || lacksCertificate) && !transfer.isActive
     // A replica that doesn't hear from a quorum asks for a manifest even if it seems to lack
     // nothing, because the others may have moved to an epoch that it doesn't know of.
-    if isLacking && !isRemoved || isRegular && !hearsQuorum { askForManifest(into: &effects) }
+    if isLacking && !isRemoved || isRegular && !hearsQuorum { sendManifestQueries(into: &effects) }
     // If no quorum answers, this replica may have become a follower in a later epoch. Only its
     // sources (the nodes configured to feed it blocks) would answer it then, so subscribe there
     // too.
-    if isRegular, !following.sources.isEmpty, !hearsQuorum { beginFeedRound(into: &effects) }
+    if isRegular, !following.sources.isEmpty, !hearsQuorum {
+      rotateSourceAndSubscribe(into: &effects)
+    }
     if let split = checkpoints.findSplit(savedBefore: now - pacemaker.viewTimeout, members: members)
     {
       effects.report(.split(split))
     }
-    pacemaker.endRound(isStuck: isStuck)
+    pacemaker.endRetransmissionRound(isStuck: isStuck)
   }
 
   /// Whether a request or a proposal has been pending without progress for so long that a message
@@ -111,7 +113,7 @@ extension Replica {
   @inline(__always)
   var isBehind: Bool {
     (stable?.sequence ?? 0) > execution.executed || !execution.isTrusted
-      || checkpoints.credibleClaim(above: execution.executed, members: members) != nil
+      || checkpoints.credibleCheckpoint(above: execution.executed, members: members) != nil
   }
 
   /// The last executed sequence, or the highest checkpoint that this replica has voted for if that
@@ -122,8 +124,8 @@ extension Replica {
     return votes.reduce(execution.executed) { max($0, $1.sequence) }
   }
 
-  private func status(_ probe: Probe, firstSeat: Int = 0) -> Status {
-    var held: UInt64 = phase == .changingView ? viewChanges.heard(from: view) : 0
+  private func makeStatus(_ probe: Probe, firstSeat: Int = 0) -> Status {
+    var held: UInt64 = phase == .changingView ? viewChanges.maskOfSenders(from: view) : 0
     let next = execution.executed.next
     for raw in window.sequences(from: next, atMost: 64) where phase == .active {
       if window[SequenceNumber(raw)].proposedBlock != nil { held |= 1 << (raw - next.rawValue) }
@@ -142,10 +144,10 @@ extension Replica {
   /// Sends the status to all members of a small network, and to a few of a large one, which change
   /// each time.
   mutating func sendStatus(into effects: inout Effects) {
-    updateUnheard()
+    updateUnheardMembers()
     let seats = rounds.nextSeats(among: members.count)
     let probe = Probe(nonce: rounds.nonce, sentAt: now)
-    let message = Message.status(status(probe, firstSeat: seats.lowerBound))
+    let message = Message.status(makeStatus(probe, firstSeat: seats.lowerBound))
     guard seats.count < members.count else { return effects.append(.send(message, to: nil)) }
     for index in seats {
       let seat = Seat(index % members.count)
@@ -156,7 +158,7 @@ extension Replica {
   /// Selects up to `count` of the peers. The selection shifts with each retransmission round and
   /// with `thing`, such as a block's sequence, so that retries and different queries go to
   /// different peers.
-  func rotating(_ peers: [ReplicaID], count: Int, for thing: UInt64 = 0) -> [ReplicaID] {
+  func rotatingSelection(of peers: [ReplicaID], count: Int, for thing: UInt64 = 0) -> [ReplicaID] {
     (0..<UInt64(min(count, peers.count))).map { step in
       peers[Int((rounds.number &+ thing &+ step) % UInt64(peers.count))]
     }
@@ -164,55 +166,55 @@ extension Replica {
 
   // MARK: Answering
 
-  mutating func receive(
+  mutating func onStatus(
     _ status: Status, seat: Seat, into effects: inout Effects
   ) -> Rejection? {
     let statement = status.statement
     guard statement.epoch <= position.epoch else { return .futureView }
-    let payer = account(of: status.signer)
+    let payer = rateLimitIndex(of: status.signer)
     var probe = status.body.probe
     guard statement.epoch == position.epoch else {
       guard !probe.isAnswer else { return .staleEpoch }
-      guard allowances.spend(PeerAllowances.manifestCost, by: payer, at: now) else {
+      guard allowances.takeTokens(PeerAllowances.manifestCost, by: payer, at: now) else {
         return .overQuota
       }
-      helpAcrossEpochs(status, payer: payer, into: &effects)
+      sendCatchUpToEarlierEpoch(status, payer: payer, into: &effects)
       return nil
     }
     guard members.seat(of: status.signer) == seat else { return .futureView }
-    record(status, of: seat, into: &effects)
-    guard !probe.isAnswer else { return receive(answer: status, seat: seat) }
-    guard allowances.spend(1, by: seat, at: now) else { return .overQuota }
+    recordStanding(status, of: seat, into: &effects)
+    guard !probe.isAnswer else { return onStatusAnswer(status, seat: seat) }
+    guard allowances.takeTokens(1, by: seat, at: now) else { return .overQuota }
     probe.isAnswer = true
-    effects.append(.send(.status(self.status(probe)), to: status.signer))
+    effects.append(.send(.status(self.makeStatus(probe)), to: status.signer))
     var served = statement.sequence
     if served < execution.executed {
       served = sendDecisions(to: status, seat: seat, into: &effects)
     }
     if statement.view < view || status.body.isChangingView {
-      helpIntoView(of: status, seat: seat, into: &effects)
+      resendNewViewOrViewChange(for: status, seat: seat, into: &effects)
     } else if statement.view == view, phase == .active, status.body.helpers > 0 {
-      repeatVotes(missingFrom: status, above: served, seat: seat, into: &effects)
+      resendVotes(missingFrom: status, above: served, seat: seat, into: &effects)
     }
-    repeatCheckpointVotes(missingFrom: status, seat: seat, into: &effects)
+    resendCheckpointVotes(missingFrom: status, seat: seat, into: &effects)
     return nil
   }
 
   /// Handles a peer's answer to this replica's status. The answer measures the round trip, and
   /// tells a rejoining replica how far the peer has come. An answer with another nonce is ignored:
   /// it was meant for a process before the last restart, and may be outdated.
-  private mutating func receive(answer status: Status, seat: Seat) -> Rejection? {
+  private mutating func onStatusAnswer(_ status: Status, seat: Seat) -> Rejection? {
     guard status.body.probe.nonce == rounds.nonce else { return .duplicate }
-    pacemaker.addAnswer(of: status.signer, sentAt: status.body.probe.sentAt, at: now)
-    rejoining?.record(status, seat: seat, members: position.members)
+    pacemaker.recordRoundTrip(to: status.signer, sentAt: status.body.probe.sentAt, at: now)
+    rejoining?.recordStatus(status, seat: seat, members: position.members)
     return nil
   }
 
   /// The index of a peer's rate limit in `allowances`. A member uses its seat, and all non-members
   /// share the index after the last seat.
-  func account(of peer: ReplicaID) -> Seat { members.seat(of: peer) ?? Seat(members.count) }
+  func rateLimitIndex(of peer: ReplicaID) -> Seat { members.seat(of: peer) ?? Seat(members.count) }
 
-  private mutating func helpAcrossEpochs(
+  private mutating func sendCatchUpToEarlierEpoch(
     _ status: Status, payer: Seat, into effects: inout Effects
   ) {
     let epoch = status.statement.epoch
@@ -239,7 +241,7 @@ extension Replica {
       return execution.executed
     }
     guard window.isDecided(executed.next) else {
-      if allowances.spend(PeerAllowances.manifestCost, by: seat, at: now) {
+      if allowances.takeTokens(PeerAllowances.manifestCost, by: seat, at: now) {
         sendManifest(to: peer, knownEpoch: position.epoch, into: &effects)
       }
       return executed
@@ -263,7 +265,7 @@ extension Replica {
   ) -> SequenceNumber {
     var sent = executed
     while sent < end, let decision = window.decision(at: sent.next),
-      allowances.spend(PeerAllowances.cost(of: decision.block), by: payer, at: now)
+      allowances.takeTokens(PeerAllowances.cost(of: decision.block), by: payer, at: now)
     {
       let sealed = seal(.decision, decision, sequence: decision.sequence, for: epoch)
       effects.append(.send(.decision(sealed), to: peer))
@@ -272,14 +274,14 @@ extension Replica {
     return sent
   }
 
-  private mutating func helpIntoView(
-    of status: Status, seat: Seat, into effects: inout Effects
+  private mutating func resendNewViewOrViewChange(
+    for status: Status, seat: Seat, into effects: inout Effects
   ) {
     if phase == .active, status.statement.view <= view {
-      repeatNewView(to: seat, into: &effects)
+      resendNewView(to: seat, into: &effects)
     } else if let viewChange = ownViewChange, let own = ownSeat, status.statement.view <= view,
       !status.body.isChangingView || status.body.held & ViewChangeBook.bit(of: own) == 0,
-      allowances.spend(PeerAllowances.viewChangeCost, by: seat, at: now)
+      allowances.takeTokens(PeerAllowances.viewChangeCost, by: seat, at: now)
     {
       effects.append(.send(.viewChange(viewChange), to: members[seat].id))
     }
@@ -287,7 +289,7 @@ extension Replica {
 
   /// Repeats this replica's votes, and the leader's proposals, for slots that the peer hasn't
   /// executed. Skips slots whose decisions were just sent.
-  private mutating func repeatVotes(
+  private mutating func resendVotes(
     missingFrom status: Status, above served: SequenceNumber, seat: Seat,
     into effects: inout Effects
   ) {
@@ -297,16 +299,18 @@ extension Replica {
     for raw in window.sequences(from: first, atMost: Self.slotsPerAnswer) {
       let sequence = SequenceNumber(raw)
       guard sequence > served, let proposal = window[sequence].proposal,
-        allowances.spend(1, by: seat, at: now)
+        allowances.takeTokens(1, by: seat, at: now)
       else { continue }
       let digest = proposal.header.digest
-      if isLeader, !isSelected(sequence), proposal.isVotedFor,
+      if isLeader, !isProposedByNewView(sequence), proposal.isVotedFor,
         let block = window[sequence].block(digest),
         status.body.held & (1 << (raw - first.rawValue)) == 0
       {
         // If the peer's rate limit doesn't cover this block, stop altogether. The peer can't accept
         // later blocks while this one is missing.
-        guard allowances.spend(PeerAllowances.cost(of: block), by: seat, at: now) else { break }
+        guard allowances.takeTokens(PeerAllowances.cost(of: block), by: seat, at: now) else {
+          break
+        }
         let signed = signedStatement(
           .prePrepare, (digest, proposal.signature), view: view, at: sequence, by: id)
         effects.append(.send(.prePrepare(Sealed(signed: signed, body: block)), to: peer))
@@ -323,13 +327,13 @@ extension Replica {
   }
 
   /// Repeats this replica's checkpoint votes, whatever view the peer is in.
-  private mutating func repeatCheckpointVotes(
+  private mutating func resendCheckpointVotes(
     missingFrom status: Status, seat: Seat, into effects: inout Effects
   ) {
     guard let own = ownSeat, own != seat else { return }
     let peer = status.signer
     for (sequence, vote) in checkpoints.votes(of: own) where sequence > status.body.stable {
-      guard allowances.spend(1, by: seat, at: now) else { return }
+      guard allowances.takeTokens(1, by: seat, at: now) else { return }
       let signed = signedStatement(.checkpoint, vote, at: sequence, by: id)
       effects.append(.send(.checkpoint(signed), to: peer))
     }

@@ -97,7 +97,7 @@ public struct Replica: Sendable {
   var awaitedVerdicts: [(digest: Digest, sequence: SequenceNumber)] = []
   var early: EarlyMessages
   /// The value of `lastVotable`, the limit on voting ahead of execution, at the last call of
-  /// `castDeferredVotes`. Blocks above it may still be waiting for this replica's vote.
+  /// `sendDeferredVotes`. Blocks above it may still be waiting for this replica's vote.
   var formerLastVotable: SequenceNumber = 0
   @usableFromInline var execution: ExecutionState
 
@@ -164,7 +164,7 @@ public struct Replica: Sendable {
     allowances = PeerAllowances(peers: genesis.members.count + 1)
     rejoining = hasLostVotes ? Rejoining() : recovery?.rejoining
     leader = genesis.members.leader(of: 0)
-    takeSeat()
+    updateOwnSeat()
     if recovery != nil || checkpoint != nil {
       restore(recovery ?? Journal.Recovery(), from: checkpoint)
     }
@@ -176,18 +176,18 @@ public struct Replica: Sendable {
   /// The checkpoint may come from votes, a state transfer, the journal or the operator. The window
   /// and all per-epoch state are updated here, so that they always match the position.
   ///
-  /// A running replica calls `move(to:into:)`, which also writes the journal.
+  /// A running replica calls `persistAndAdopt(_:into:)`, which also writes the journal.
   mutating func adopt(_ next: Position) {
     guard position.precedes(next) else { return }
     let isNewEpoch = next.epoch > position.epoch
     position = next
     window.advance(to: next.low)
     window.trim(to: parameters.windowBytes / 2, executed: execution.executed)
-    checkpoints.leave(next.low)
+    checkpoints.removeCandidates(upTo: next.low)
     guard isNewEpoch else { return }
     // An epoch begins in view 0, without votes and locks. The tables that are indexed by seat are
     // reset, because the same index may belong to a different member in the new epoch.
-    takeSeat()
+    updateOwnSeat()
     view = 0
     votedView = 0
     phase = .active
@@ -210,8 +210,8 @@ public struct Replica: Sendable {
 
   /// Selects the key by which the current members know this replica, and sets `ownSeat` to the
   /// replica's index among them if it may vote, or else to nil.
-  mutating func takeSeat() {
-    keyring.select(for: id, among: members)
+  mutating func updateOwnSeat() {
+    keyring.switchKey(for: id, among: members)
     let mayVote = rejoining == nil && parameters.missingSupport(ofRevision: revision) == nil
     ownSeat = members.seat(of: id).flatMap {
       mayVote && members[$0].key == signer.publicKey ? $0 : nil
@@ -298,7 +298,7 @@ public struct Replica: Sendable {
 
   /// The reason to refuse a message of another epoch than the current one.
   @inline(__always)
-  func wrongEpoch(_ epoch: Epoch) -> Rejection? {
+  func epochError(for epoch: Epoch) -> Rejection? {
     epoch == position.epoch ? nil : epoch < position.epoch ? .staleEpoch : .futureView
   }
 

@@ -12,7 +12,7 @@
 /// decided   a quorum of commits and the block are here        a checkpoint one window later
 /// ```
 ///
-/// `Replica.advance(from:into:)` moves slots from state to state. A new view resets a slot to
+/// `Replica.advanceSlots(from:into:)` moves slots from state to state. A new view resets a slot to
 /// empty, except for its lock, its decision and its blocks.
 struct Slot: Sendable {
   /// The pre-prepare that was accepted in the current view, without the block's requests. It is
@@ -49,8 +49,8 @@ struct Slot: Sendable {
   /// after that.
   var isAnchored = false
   /// The prepared or commit certificate from the latest view that this replica has for the
-  /// sequence. The replica must show it in its view-changes. Set it with `Replica.lock(_:into:)`,
-  /// which also writes it to the journal.
+  /// sequence. The replica must show it in its view-changes. Set it with
+  /// `Replica.persistLock(_:into:)`, which also writes it to the journal.
   var lock: Lock? {
     didSet { lockDigest = lock?.digest }
   }
@@ -100,7 +100,7 @@ struct Slot: Sendable {
   }
 
   /// Stores a block, and removes those that are neither proposed, locked nor decided.
-  mutating func keep(_ block: Block) {
+  mutating func storeAndDropUnused(_ block: Block) {
     if !blocks.isEmpty {
       let counting = [proposedDigest, lockDigest, decidedDigest]
       blocks.removeAll { $0.digest == block.digest || !counting.contains($0.digest) }
@@ -111,7 +111,7 @@ struct Slot: Sendable {
   /// Stores a block and keeps the other blocks, as long as there are fewer than `limit`. A new
   /// leader may need several candidate blocks for one sequence until it has opened its view.
   mutating func add(_ block: Block, limit: Int) {
-    if blocks.count < limit { blocks.append(block) } else { keep(block) }
+    if blocks.count < limit { blocks.append(block) } else { storeAndDropUnused(block) }
   }
 
   /// Reuses the storage for another sequence.
@@ -125,7 +125,7 @@ struct Slot: Sendable {
 
   /// Discards the votes and the lock, once a stable checkpoint covers the slot. Only the decision
   /// and its block are kept, for replicas that are behind.
-  mutating func retire() {
+  mutating func discardVotesAndLock() {
     forgetView()
     lock = nil
     dropUndecidedBlocks()

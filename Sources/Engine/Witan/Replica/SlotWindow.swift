@@ -20,12 +20,12 @@ struct SlotWindow: Sendable {
   init(low: SequenceNumber, size: UInt64) {
     self.low = low
     self.size = size
-    floor = Self.floor(below: low, size: size)
-    ring = Array(repeating: Slot(), count: 1 + min(Self.leastRoom, Self.room(for: size)))
-    renew(after: floor)
+    floor = Self.startOfWindow(below: low, size: size)
+    ring = Array(repeating: Slot(), count: 1 + min(Self.leastRoom, Self.ringSize(for: size)))
+    resetSlots(after: floor)
   }
 
-  private static func floor(below low: SequenceNumber, size: UInt64) -> SequenceNumber {
+  private static func startOfWindow(below low: SequenceNumber, size: UInt64) -> SequenceNumber {
     SequenceNumber(low.rawValue - min(low.rawValue, size))
   }
 
@@ -44,7 +44,9 @@ struct SlotWindow: Sendable {
 
   /// Whether the decision at a sequence can be stored: it is in the window, or one window below it.
   @inline(__always)
-  func keeps(_ sequence: SequenceNumber) -> Bool { sequence > floor && sequence <= high }
+  func canStoreDecision(at sequence: SequenceNumber) -> Bool {
+    sequence > floor && sequence <= high
+  }
 
   /// The index of a sequence's slot, or 0 if it has none.
   @inline(__always)
@@ -54,29 +56,29 @@ struct SlotWindow: Sendable {
     return 1 &+ Int(truncatingIfNeeded: sequence.rawValue & (room &- 1))
   }
 
-  /// The slot of a sequence, for which `keeps(_:)` must be true. Writing to it grows the ring if
-  /// necessary.
+  /// The slot of a sequence, for which `canStoreDecision(at:)` must be true. Writing to it grows
+  /// the ring if necessary.
   subscript(sequence: SequenceNumber) -> Slot {
     @inline(__always)
     get {
-      assert(keeps(sequence), "sequence \(sequence) is outside \(floor)...\(high)")
+      assert(canStoreDecision(at: sequence), "sequence \(sequence) is outside \(floor)...\(high)")
       return ring[index(of: sequence)]
     }
     @inline(__always)
     _modify {
-      assert(keeps(sequence), "sequence \(sequence) is outside \(floor)...\(high)")
+      assert(canStoreDecision(at: sequence), "sequence \(sequence) is outside \(floor)...\(high)")
       if index(of: sequence) == 0 { makeRoom(for: sequence) }
       yield &ring[index(of: sequence)]
     }
   }
 
   func decision(at sequence: SequenceNumber) -> Decision? {
-    keeps(sequence) ? self[sequence].decided : nil
+    canStoreDecision(at: sequence) ? self[sequence].decided : nil
   }
 
   @inline(__always)
   func isDecided(_ sequence: SequenceNumber) -> Bool {
-    keeps(sequence) && self[sequence].isDecided
+    canStoreDecision(at: sequence) && self[sequence].isDecided
   }
 
   /// Moves the window up to a new stable checkpoint. It never moves down.
@@ -85,20 +87,20 @@ struct SlotWindow: Sendable {
     var covered = low.next
     let oldEnd = end
     low = sequence
-    floor = Self.floor(below: low, size: size)
+    floor = Self.startOfWindow(below: low, size: size)
     // Clear every slot that has fallen to the floor or below. The ring may be larger than two
     // windows, so such a slot isn't always reused at once, and would keep its blocks in memory.
     for index in 1..<ring.count where ring[index].sequence <= floor {
       ring[index].reuse(for: floor)
     }
-    renew(after: max(floor, oldEnd))
+    resetSlots(after: max(floor, oldEnd))
     // Slots that drop below the low watermark count no more votes. Hand their tallies' storage to
     // the slots that enter the window, to avoid new allocations.
     var entered = max(floor, oldEnd).next
     covered = max(covered, floor.next)
     while covered <= min(sequence, oldEnd) {
       let position = index(of: covered)
-      ring[position].retire()
+      ring[position].discardVotesAndLock()
       var prepares = VoteTally()
       var commits = VoteTally()
       swap(&prepares, &ring[position].prepares)
@@ -115,7 +117,7 @@ struct SlotWindow: Sendable {
   /// The last sequence for which the ring currently has storage.
   private var end: SequenceNumber { min(high, floor.advanced(by: UInt64(ring.count - 1))) }
 
-  private mutating func renew(after sequence: SequenceNumber) {
+  private mutating func resetSlots(after sequence: SequenceNumber) {
     var next = sequence.next
     while next <= end {
       let position = index(of: next)
@@ -125,14 +127,14 @@ struct SlotWindow: Sendable {
   }
 
   /// The smallest power of two that is at least `count`.
-  private static func room(for count: UInt64) -> Int {
+  private static func ringSize(for count: UInt64) -> Int {
     1 << (UInt64.bitWidth - (max(count, 1) - 1).leadingZeroBitCount)
   }
 
   private mutating func makeRoom(for sequence: SequenceNumber) {
-    guard keeps(sequence) else { return }
+    guard canStoreDecision(at: sequence) else { return }
     var old = self
-    let room = Self.room(for: sequence.rawValue - floor.rawValue)
+    let room = Self.ringSize(for: sequence.rawValue - floor.rawValue)
     ring = (0...room).map { _ in Slot() }
     for raw in floor.rawValue..<end.rawValue {
       let next = SequenceNumber(raw + 1)

@@ -33,7 +33,7 @@ struct StateTransfer: Sendable {
       }
     }
 
-    static func share(of peers: [Peer]) -> UInt64 { peers.reduce(0) { $0 + $1.share } }
+    static func totalShare(of peers: [Peer]) -> UInt64 { peers.reduce(0) { $0 + $1.share } }
   }
 
   private struct Request: Sendable {
@@ -161,7 +161,7 @@ struct StateTransfer: Sendable {
     self.target = target
   }
 
-  mutating func add(_ pages: [Digest]) { missing += pages }
+  mutating func addMissingPages(_ pages: [Digest]) { missing += pages }
 
   mutating func recordComplete() { isComplete = true }
 
@@ -238,7 +238,7 @@ struct StateTransfer: Sendable {
     // Prefer the responsive peers only if they have at least a third of the voting power. Correct
     // members with a third of the power have the state, but a smaller group may consist entirely of
     // peers that are faulty or lack it.
-    let hasHolder = Peer.share(of: prompt) * 3 >= Peer.share(of: candidates)
+    let hasHolder = Peer.totalShare(of: prompt) * 3 >= Peer.totalShare(of: candidates)
     if hasHolder, isBeginning || !pick.isMultiple(of: Self.chance) { candidates = prompt }
     var queries: [(StateQuery, ReplicaID)] = []
     while requests.count < Self.breadth, !missing.isEmpty {
@@ -298,7 +298,7 @@ struct StateTransfer: Sendable {
     // Map `pick` to a fraction of the total by Fibonacci hashing. Successive multiples of the
     // golden ratio are spread evenly even if there are only a few of them.
     let fraction = UInt64(pick) &* 0x9E37_79B9_7F4A_7C15
-    var rest = fraction.multipliedFullWidth(by: Peer.share(of: candidates)).high
+    var rest = fraction.multipliedFullWidth(by: Peer.totalShare(of: candidates)).high
     for peer in candidates {
       if rest < peer.share { return peer.id }
       rest -= peer.share
@@ -309,7 +309,7 @@ struct StateTransfer: Sendable {
   /// Matches a received chunk with its query, and updates the statistics of its sender. Returns
   /// true if the chunk contains only requested pages, false if it is invalid, and nil if it answers
   /// no open query or probe. The sender of an invalid chunk is excluded from further queries.
-  mutating func settle(_ chunk: StateChunk, from peer: ReplicaID, at now: Micros) -> Bool? {
+  mutating func matchWithQuery(_ chunk: StateChunk, from peer: ReplicaID, at now: Micros) -> Bool? {
     guard let index = requests.firstIndex(where: { $0.digest == chunk.query && $0.peer == peer })
     else {
       guard timeouts >= Self.stalled,

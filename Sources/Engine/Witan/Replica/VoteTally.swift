@@ -25,7 +25,8 @@ struct VoteTally: Sendable {
   private var common = Digest.zero
   private var otherVotes: [OtherVote] = []
   private var signatures: [Signature] = []
-  /// The digest whose votes are summed in `power`, or nil until `count(_:members:)` sets it.
+  /// The digest whose votes are summed in `power`, or nil until `setCountedBlock(_:members:)` sets
+  /// it.
   private(set) var subject: Digest?
   /// The total voting power of the members that voted for `subject`.
   private(set) var power: VotingPower = 0
@@ -46,7 +47,7 @@ struct VoteTally: Sendable {
     _ digest: Digest, _ signature: Signature, seat: Seat, members: Membership
   ) -> Outcome {
     if signatures.count < members.count { makeRoom(for: members.count) }
-    guard seats.insert(seat) else { return repeated(digest, seat) }
+    guard seats.insert(seat) else { return outcomeOfSecondVote(digest, seat) }
     signatures[seat.index] = signature
     if isEmpty {
       common = digest
@@ -57,7 +58,7 @@ struct VoteTally: Sendable {
     return .counted
   }
 
-  private func repeated(_ digest: Digest, _ seat: Seat) -> Outcome {
+  private func outcomeOfSecondVote(_ digest: Digest, _ seat: Seat) -> Outcome {
     let first = self.digest(of: seat)
     return first == digest ? .duplicate : .conflict(first, signatures[seat.index])
   }
@@ -92,7 +93,7 @@ struct VoteTally: Sendable {
   }
 
   /// Sets the block whose votes are counted, including those that arrived before.
-  mutating func count(_ digest: Digest, members: Membership) {
+  mutating func setCountedBlock(_ digest: Digest, members: Membership) {
     subject = digest
     power = isEmpty ? 0 : members.power(of: voters(for: digest))
   }

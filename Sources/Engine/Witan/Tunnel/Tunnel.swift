@@ -80,7 +80,7 @@ package struct Tunnel: Sendable {
   }
 
   /// Sends the calls in flight to a member again. Call this when a connection to it has opened.
-  package mutating func repeatCalls(to member: ReplicaID) {
+  package mutating func resendCalls(to member: ReplicaID) {
     for index in calls.indices {
       for frame in calls[index].frames(awaiting: member) {
         send(frame, in: Self.lane(at: index), to: [member])
@@ -115,7 +115,7 @@ package struct Tunnel: Sendable {
 
   // MARK: Frames between members
 
-  package mutating func receive(_ frame: TunnelFrame, from member: ReplicaID, at now: Micros) {
+  package mutating func onFrame(_ frame: TunnelFrame, from member: ReplicaID, at now: Micros) {
     guard members.seat(of: member) != nil else { return }
     switch frame {
     case .call(let call, let lane):
@@ -131,11 +131,11 @@ package struct Tunnel: Sendable {
   }
 
   /// Returns the host's response to the member whose lane has this connection.
-  package mutating func respond(
-    with response: CallResponse, over connection: UInt64, at now: Micros
+  package mutating func sendResponse(
+    _ response: CallResponse, over connection: UInt64, at now: Micros
   ) {
     guard let (member, lane) = Self.owner(of: connection) else { return }
-    guard member != id else { return receive(.response(response, lane), from: id, at: now) }
+    guard member != id else { return onFrame(.response(response, lane), from: id, at: now) }
     actions.append(.send(.response(response, lane), to: [member]))
   }
 

@@ -96,7 +96,9 @@ extension Evidence {
       else { throw .unrelated }
       try check(commit)
       try check(viewChange.signed)
-      if let excuse = viewChange.excuse(for: commit.statement) { throw .nothingHidden(excuse) }
+      if let excuse = viewChange.reasonToOmitLock(of: commit.statement) {
+        throw .nothingHidden(excuse)
+      }
     case .overstay(let vote, let end, let state):
       guard vote.signer == end.signer, vote.statement.kind.isVote,
         vote.statement.epoch == end.statement.epoch, end.statement.kind == .checkpoint,
@@ -124,7 +126,7 @@ extension ViewChange {
   /// Checks this view-change against a commit of the same signer. Returns the reason why the two
   /// are consistent, or nil if the view-change omits a lock (a prepared or commit certificate) that
   /// its signer must have held in order to commit. See `Evidence.omission`.
-  func excuse(for commit: Statement) -> StaticName? {
+  func reasonToOmitLock(of commit: Statement) -> StaticName? {
     let base = body.stable?.sequence ?? 0
     guard statement.view > commit.view else { return "it comes before the commit" }
     guard base < commit.sequence else { return "a checkpoint covers the commit" }

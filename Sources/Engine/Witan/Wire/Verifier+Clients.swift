@@ -3,7 +3,7 @@ extension Verifier {
   /// Checks the signer's membership and its signature.
   public func verify(_ reply: Reply) throws(Rejection) -> Verified<Reply> {
     guard reply.statement.kind == .reply else { throw .contradictory("the kind of a reply") }
-    return try vouch(for: reply, signed: reply.signed)
+    return try markVerified(reply, signed: reply.signed)
   }
 
   /// Verifies a reply from a connection whose peer has authenticated itself with `provedKey`. If
@@ -13,7 +13,7 @@ extension Verifier {
     guard reply.statement.kind == .reply, let members = members(of: reply.statement.epoch),
       let seat = members.seat(of: reply.signer), members[seat].key == provedKey
     else { return try verify(reply) }
-    return vouch(for: reply, sentFrom: seat)
+    return markVerified(reply, sentFrom: seat)
   }
 
   /// Checks the signer's membership and signature and, for a certified answer, the certificate. The
@@ -25,14 +25,14 @@ extension Verifier {
     guard answer.statement.kind == .answer else { throw .contradictory("the kind of an answer") }
     let updated = try following(answer.body.lineage)
     guard let certification = answer.body.certification else {
-      return try updated.vouch(for: answer, signed: answer.signed)
+      return try updated.markVerified(answer, signed: answer.signed)
     }
     guard case .result = answer.body.outcome else { throw .contradictory("proof of a refusal") }
     guard answer.statement.sequence == certification.certificate.sequence else {
       throw .contradictory("the sequence of the certified state")
     }
     if let fault = updated.fault(of: certification.certificate) { throw .badCertificate(fault) }
-    return try updated.vouch(for: answer, signed: answer.signed)
+    return try updated.markVerified(answer, signed: answer.signed)
   }
 
   /// A copy of this verifier that has verified and learned these epoch changes. Changes that it

@@ -227,13 +227,13 @@ public struct Verifier: Sendable {
 
   /// Marks a value as verified after checking the signature of its statement. The caller must have
   /// checked everything else.
-  func vouch<Value>(
-    for value: Value, signed: SignedStatement
+  func markVerified<Value>(
+    _ value: Value, signed: SignedStatement
   ) throws(Rejection) -> Verified<Value> {
     Verified(checked: value, seat: try seat(of: signed).1, by: Authority())
   }
 
-  func vouch(for reply: Reply, sentFrom seat: Seat) -> Verified<Reply> {
+  func markVerified(_ reply: Reply, sentFrom seat: Seat) -> Verified<Reply> {
     Verified(checked: reply, seat: seat, by: Authority())
   }
 

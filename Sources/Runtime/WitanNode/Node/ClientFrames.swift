@@ -60,7 +60,7 @@ struct ClientFrames {
     guard TunnelFrame.handles(frame) else { return false }
     guard let decoded = try? TunnelFrame(decoding: frame) else { return true }
     switch source {
-    case .replica(let member): tunnel.receive(decoded, from: member, at: SystemClock.uptime)
+    case .replica(let member): tunnel.onFrame(decoded, from: member, at: SystemClock.uptime)
     case .client(let connection):
       if let sender = listed[connection] {
         forward(decoded, from: connection, of: sender)
@@ -77,14 +77,14 @@ struct ClientFrames {
       call, to: receivers, in: lane, from: connection, of: sender, at: SystemClock.uptime)
   }
 
-  mutating func repeatCalls(to member: ReplicaID) { tunnel.repeatCalls(to: member) }
+  mutating func resendCalls(to member: ReplicaID) { tunnel.resendCalls(to: member) }
 
   mutating func send(_ response: CallResponse, over connections: [UInt64]) {
     for connection in connections {
       if Tunnel.owner(of: connection) == nil {
         outgoing.append(OutgoingFrame(response.frame, to: .client(connection)))
       } else {
-        tunnel.respond(with: response, over: connection, at: SystemClock.uptime)
+        tunnel.sendResponse(response, over: connection, at: SystemClock.uptime)
       }
     }
   }

@@ -142,7 +142,7 @@ public final class DataFolder: NodeStorage {
           ends.insert($1)
         }
         state.memory = JournalMemory(of: records.first)
-        guard state.memory?.ends.admits(ends.contains) ?? true else { return nil }
+        guard state.memory?.ends.acceptsJournal(ends.contains) ?? true else { return nil }
         state.memory?.ends.recordStart(ends.contains)
         state.journal = journal
         return records
@@ -172,7 +172,7 @@ public final class DataFolder: NodeStorage {
         try system.moveAside(file("journal"), as: "distrusted")
       }
       if state.memory == nil { state.memory = JournalMemory(of: records.first { _ in true }) }
-      if state.journal == nil { state.memory?.ends.recordLoss() }
+      if state.journal == nil { state.memory?.ends.recordMissingJournal() }
       let old = state.journal?.chain
       let journal = try system.replace("journal", in: path) { file in
         let new = try RecordFile(file, with: records, step: limits.growthBytes)

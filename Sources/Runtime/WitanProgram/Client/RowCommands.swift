@@ -105,7 +105,7 @@ struct RowCommands: Sendable {
       repeat {
         let (list, _) = try Self.fetch(
           cursor.map(range.after) ?? range, limit: left, with: client, own, options)
-        cursor = list.cursor(in: range)
+        cursor = list.nextPageCursor(in: range)
         for (key, value) in table.rows(in: list) {
           left -= 1
           var line: JSON = ["key": key, "value": value]

@@ -216,7 +216,7 @@ extension TableView {
   /// What a valid proof shows.
   func facts(of proved: Proved<RowList>, in range: RowRange) -> [Fact] {
     let rows = rows(in: proved.content).map { ["key": $0.key, "value": $0.value] as JSON }
-    let cursor = proved.content.cursor(in: range)
+    let cursor = proved.content.nextPageCursor(in: range)
     let extent =
       cursor.map {
         "only the \(range.isDescending ? "last" : "first") \(rows.count); others follow --after \($0)"

@@ -171,7 +171,7 @@ struct HistoryCommand: Sendable {
             output.show(json: ["key": key, "value": value])
           }
           left -= list.keys.count
-          cursor = list.cursor(in: range)
+          cursor = list.nextPageCursor(in: range)
         } while left > 0 && cursor != nil
         return .success
       }

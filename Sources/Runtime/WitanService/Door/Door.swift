@@ -274,7 +274,7 @@ final class Door<App: ReplicatedApplication>: AnyDoor {
     let list: RowList = try outcome.value(or: Never.self)
     return [
       "rows": .array(table.rows(in: list).map { ["key": $0.key, "value": $0.value] }),
-      "cursor": .optional(list.cursor(in: range)) { "\($0)" },
+      "cursor": .optional(list.nextPageCursor(in: range)) { "\($0)" },
       "block": .count(outcome.block.rawValue),
     ]
   }

@@ -161,7 +161,9 @@ package final class FeedConnections {
   /// seat.
   private func askForAddresses(round: Int) {
     let isAnyMissing = members.book.records.count < members.keys.members.count
-    if AddressBook<Address>.asks(inRound: round, isAnyMissing: isAnyMissing && !members.isMember) {
+    if AddressBook<Address>.shouldAskForAddresses(
+      inRound: round, isAnyMissing: isAnyMissing && !members.isMember)
+    {
       for id in sources.keys { send(members.book.question, to: id, .toSource) }
     }
     loop.after(.seconds(1)) { [weak self] in self?.askForAddresses(round: round + 1) }

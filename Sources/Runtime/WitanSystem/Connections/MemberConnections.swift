@@ -146,7 +146,7 @@ package final class MemberConnections {
   package func admit(_ next: [Member]) {
     guard next != keys.members else { return }
     var admitted = keys
-    admitted.admit(next)
+    admitted.advance(to: next)
     // Closed while the keys are those that gave them their routes. Either side may dial again.
     for (route, connection) in open {
       let owner = connection.channel.peer.flatMap { admitted.owner(of: $0) }
@@ -159,7 +159,7 @@ package final class MemberConnections {
     origins = origins.filter { keys.key(of: $0.key) != nil }
     // A replaced key may have run up a debt.
     allowances = [:]
-    book.admit(next.map(\.key))
+    book.setMembers(next.map(\.key))
     _ = book.receive(remembered)
     for (route, connection) in open where route.purpose.isPrimary && lacksAddresses {
       connections.send(book.question, over: connection)
@@ -204,7 +204,8 @@ package final class MemberConnections {
   private func askForAddresses(round: Int) {
     let others = wanted
     let reached = others.compactMap { open[Route(replica: $0, purpose: purposes[0])] }
-    let asks = AddressBook<Address>.asks(inRound: round, isAnyMissing: reached.count < others.count)
+    let asks = AddressBook<Address>.shouldAskForAddresses(
+      inRound: round, isAnyMissing: reached.count < others.count)
     if asks, !reached.isEmpty {
       connections.send(book.question, over: reached[round % reached.count])
     }

@@ -50,7 +50,7 @@ struct Interceptor: Sendable {
     if case .compactPrePrepare(let compact) = message,
       !compact.statement.sequence.rawValue.isMultiple(of: 3)
     {
-      message = machine.host.whole(compact).map(Message.prePrepare) ?? message
+      message = machine.host.fullProposal(of: compact).map(Message.prePrepare) ?? message
     }
     let acts = call(at: &machine, in: &environment) { adversary, context in
       context.coalition.remember(message)

@@ -100,8 +100,8 @@ package struct Clients: RandomAccessCollection, Sendable {
       fabric.emit(.clients, fabric.names.count + client, .called(call, tag: tag))
     }
     let address = addresses[client]
-    if case .disconnected(let node) = event { choices[address]?.leave(node) }
-    windows[address, default: SendWindow()].prepare(&all[client].engine, of: client)
+    if case .disconnected(let node) = event { choices[address]?.switchAway(from: node) }
+    windows[address, default: SendWindow()].configure(&all[client].engine, of: client)
     pass(event, to: client, on: &fabric)
     while let next = windows[address]?.next() {
       all[next].engine.isHeldBack = false

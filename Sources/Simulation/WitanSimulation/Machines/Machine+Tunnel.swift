@@ -9,7 +9,7 @@ extension Machine {
       return forward(call, to: receivers, in: lane, of: UInt64(node), on: &fabric)
     }
     let member = fabric.names[node]
-    withTunnel(on: &fabric) { $0.receive(frame, from: member, at: $1) }
+    withTunnel(on: &fabric) { $0.onFrame(frame, from: member, at: $1) }
   }
 
   /// Forwards a call of the client with this number, which is also that of its connection.
@@ -37,7 +37,7 @@ extension Machine {
     default: return
     }
     withTunnel(on: &fabric) { tunnel, now in
-      for connection in connections { tunnel.respond(with: response, over: connection, at: now) }
+      for connection in connections { tunnel.sendResponse(response, over: connection, at: now) }
     }
   }
 

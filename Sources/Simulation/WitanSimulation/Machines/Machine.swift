@@ -261,7 +261,7 @@ package struct Machine: HostHarness, Sendable {
   /// old copy would decide that a second time, and show the checker the same steps again.
   private mutating func renewAcceptedCopies() {
     copies = copies.mapValues { copy in
-      copy.number == disk.number && ends.admits { $0 == copy.end } ? disk : copy
+      copy.number == disk.number && ends.acceptsJournal { $0 == copy.end } ? disk : copy
     }
   }
 
@@ -275,7 +275,7 @@ package struct Machine: HostHarness, Sendable {
     do {
       records = try (try? disk.stored()).map(
         Journal.Owner(genesis: environment.genesis.digest, replica: id).records)
-      if !ends.admits({ $0 == disk.end }) { records = nil }
+      if !ends.acceptsJournal({ $0 == disk.end }) { records = nil }
       if records?.isEmpty ?? true, let recent,
         recent.certificate.sequence >= trusted?.certificate.sequence ?? 0
       {
@@ -297,7 +297,7 @@ package struct Machine: HostHarness, Sendable {
     }
     if records == nil {
       disk.moveJournalAside(for: life + 1)
-      ends.recordLoss()
+      ends.recordMissingJournal()
     } else {
       ends.recordStart { [end = disk.end] in $0 == end }
     }
@@ -341,7 +341,7 @@ package struct Machine: HostHarness, Sendable {
   mutating func damageState() {
     disk.damagePages(&diskDraw)
     wasDamaged = true
-    host.read(from: disk.worker.pages)
+    host.replacePageSource(with: disk.worker.pages)
   }
 
   /// Fills the disk, or frees it. Like a node, a machine waits for space.

@@ -79,7 +79,7 @@ struct ConnectionKeys: Sendable {
     if rule.members.isEmpty {
       for known in [epoch.previous, epoch] {
         members[known] = verifier.members(of: known)
-        rule.admit(members[known]?.members ?? [])
+        rule.advance(to: members[known]?.members ?? [])
       }
       rules[epoch] = rule
       latest = max(latest, epoch)

@@ -27,7 +27,7 @@ struct JournalWatch: Sendable {
       faults.append("after a crash during this write, \(fault)")
     }
     guard absorb(records, isWhole: isWhole) else { return faults }
-    if let loss = host.loss(inRestartFrom: journal) {
+    if let loss = host.forgottenCommitment(inRestartFrom: journal) {
       faults.append("in a restart it would forget \(loss)")
     } else if journal.lastLocked < repliedUpTo {
       faults.append("in a restart it would forget blocks whose results it has sent")

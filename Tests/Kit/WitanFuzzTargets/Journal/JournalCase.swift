@@ -58,7 +58,7 @@ struct JournalCase: DrawnCase {
     }
     try restarted.expectSame(as: rewritten)
     try restarted.expireTimers()
-    trace.record(restarted.host.replica.posture(since: 0), after: entries.count)
+    trace.record(restarted.host.replica.coarseState(since: 0), after: entries.count)
   }
 
   /// Recovery must not depend on when, or how often, a journal is compacted.

@@ -49,7 +49,7 @@ struct RestartedHost: HostHarness {
     let one = host.replica
     let two = other.host.replica
     try expect(
-      one.posture(since: 0) == two.posture(since: 0) && one.view == two.view, "rewriting",
+      one.coarseState(since: 0) == two.coarseState(since: 0) && one.view == two.view, "rewriting",
       "a compacted journal restores another state")
     try expect(sent == other.sent, "rewriting", "a compacted journal leads to other messages")
   }

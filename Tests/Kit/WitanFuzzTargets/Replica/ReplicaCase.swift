@@ -38,7 +38,7 @@ struct ReplicaCase: DrawnCase {
     guard var driver = ReplicaDriver(parameters) else { return }
     for (index, step) in steps.enumerated() {
       try driver.perform(step)
-      trace.record(driver.replica.posture(since: 0), after: index + 1)
+      trace.record(driver.replica.coarseState(since: 0), after: index + 1)
     }
     try driver.conclude()
   }

@@ -132,7 +132,8 @@ public struct Sandbox<App: ReplicatedApplication>: Sendable {
     let proposal = Block(
       height: block.header.height, previous: .zero, proposer: 0, timestamp: now, epoch: 0,
       requests: block.requests)
-    return block.requests.allSatisfy(deployment.admits) && deployment.validate(proposal) == .valid
+    return block.requests.allSatisfy(deployment.admits)
+      && deployment.validateExceptClaims(proposal) == .valid
   }
 
   /// Lets time pass in an idle network, which makes a block for each deadline.

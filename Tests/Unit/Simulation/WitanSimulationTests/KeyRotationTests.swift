@@ -78,7 +78,7 @@ struct KeyRotationTests {
   {
     let keys = (0..<2).map { SimulatedAuthority(seed: 1).signer($0).publicKey }
     var rule = MemberKeys([Member(id: 0, key: keys[0])])
-    rule.admit([Member(id: 0, key: keys[1])])
+    rule.advance(to: [Member(id: 0, key: keys[1])])
     #expect(keys.map { rule.owner(of: $0)?.standing.allowsSending(kind) } == [false, true])
     #expect(rule.owner(of: keys[0])?.standing.allowsSending(.manifest) == true)
   }

@@ -15,8 +15,8 @@ struct Feeding: Sendable {
 
     init(_ id: ReplicaID) { self.id = id }
 
-    mutating func spend(_ cost: Int64, at now: Micros) -> Bool {
-      allowance.spend(cost, by: Seat(0), at: now)
+    mutating func takeTokens(_ cost: Int64, at now: Micros) -> Bool {
+      allowance.takeTokens(cost, by: Seat(0), at: now)
     }
   }
 
@@ -26,7 +26,7 @@ struct Feeding: Sendable {
 
   var hasSubscribers: Bool { !subscribers.isEmpty }
 
-  fileprivate func place(of id: ReplicaID) -> Int? {
+  fileprivate func admittedIndex(of id: ReplicaID) -> Int? {
     let index = bisect(admitted.indices) { admitted[$0].id >= id }
     return index < admitted.count && admitted[index].id == id ? index : nil
   }
@@ -42,12 +42,14 @@ extension Replica {
     if let members = lineage.latestMembers, let seat = members.seat(of: id) {
       return members[seat].key
     }
-    return feeding.place(of: id).map { feeding.admitted[$0].key }
+    return feeding.admittedIndex(of: id).map { feeding.admitted[$0].key }
   }
 
   /// The index of a replica in `feeding.subscribers`, to which it is added if it is new. Nil if the
   /// replica isn't admitted, or if `key` isn't its admitted key.
-  private mutating func subscriber(_ id: ReplicaID, signingWith key: PublicKey? = nil) -> Int? {
+  private mutating func findOrAddSubscriber(_ id: ReplicaID, signingWith key: PublicKey? = nil)
+    -> Int?
+  {
     guard let admitted = self.key(ofSubscriber: id), key ?? admitted == admitted else { return nil }
     if let index = feeding.subscribers.firstIndex(where: { $0.id == id }) { return index }
     let staying = feeding.subscribers.filter { self.key(ofSubscriber: $0.id) != nil }
@@ -58,23 +60,24 @@ extension Replica {
   /// Whether a received feed message may be queued for verification. All feed messages share one
   /// lane (queue) of the host's inbox, so each sender is rate-limited to keep it from filling that
   /// lane.
-  mutating func admits(
+  mutating func takeTokensForFeed(
     _ direction: Feed.Direction, bytes: Int, from peer: ReplicaID, at now: Micros
   ) -> Bool {
     guard direction == .toSource else {
-      return following.admits(bytes: bytes, from: peer, isFetching: transfer.isActive, at: now)
+      return following.takeTokens(
+        forBytes: bytes, from: peer, isFetching: transfer.isActive, at: now)
     }
-    guard bytes <= Feed.questionBytes, let index = subscriber(peer) else { return false }
+    guard bytes <= Feed.questionBytes, let index = findOrAddSubscriber(peer) else { return false }
     self.now = max(self.now, now)
-    return feeding.subscribers[index].spend(1, at: now)
+    return feeding.subscribers[index].takeTokens(1, at: now)
   }
 
   // MARK: Questions
 
-  mutating func serve(
+  mutating func onSubscription(
     _ subscription: Feed.Subscription, of feed: Sealed<Feed>, into effects: inout Effects
   ) -> Rejection? {
-    guard let index = subscriber(feed.signer, signingWith: feed.body.key) else {
+    guard let index = findOrAddSubscriber(feed.signer, signingWith: feed.body.key) else {
       return .notMember(feed.signer)
     }
     var subscriber = feeding.subscribers[index]
@@ -97,20 +100,20 @@ extension Replica {
     // sees that this source is alive. A mere confirmation of blocks needs no answer.
     guard subscription.limit > 0, isNew || needsState || subscription.knownEpoch < position.epoch
     else { return nil }
-    guard subscriber.spend(PeerAllowances.manifestCost, at: now) else { return .overQuota }
+    guard subscriber.takeTokens(PeerAllowances.manifestCost, at: now) else { return .overQuota }
     subscriber.subscription.certified = subscription.certified
     if needsState {
-      offerState(to: subscriber.id, knownEpoch: subscription.knownEpoch, into: &effects)
+      sendStateOffer(to: subscriber.id, knownEpoch: subscription.knownEpoch, into: &effects)
     } else {
-      reportProgress(to: &subscriber, into: &effects)
+      sendProgress(to: &subscriber, into: &effects)
     }
     return nil
   }
 
-  mutating func serve(
+  mutating func onFollowerFetchState(
     _ query: StateQuery, of feed: Sealed<Feed>, into effects: inout Effects
   ) -> Rejection? {
-    guard let index = subscriber(feed.signer, signingWith: feed.body.key) else {
+    guard let index = findOrAddSubscriber(feed.signer, signingWith: feed.body.key) else {
       return .notMember(feed.signer)
     }
     // Serve no pages while this replica's own state is out of date. During a transfer it stores
@@ -118,11 +121,11 @@ extension Replica {
     // meanwhile must not read them.
     guard !lacksState, verifier.latestEpoch == position.epoch else { return .aboveWindow }
     let sequence = feed.statement.sequence
-    let isKept = checkpoints.servable(at: sequence) != nil
+    let isKept = checkpoints.servableState(at: sequence) != nil
     let cost = isKept ? 2 * PeerAllowances.chunkCost : PeerAllowances.manifestCost
-    guard feeding.subscribers[index].spend(cost, at: now) else { return .overQuota }
-    if !isKept { offerState(to: feed.signer, knownEpoch: query.knownEpoch, into: &effects) }
-    checkpoints.recordAsked(for: sequence, by: fetcher(feed.signer), at: now)
+    guard feeding.subscribers[index].takeTokens(cost, at: now) else { return .overQuota }
+    if !isKept { sendStateOffer(to: feed.signer, knownEpoch: query.knownEpoch, into: &effects) }
+    checkpoints.recordFetch(of: sequence, by: pinIndex(ofSubscriber: feed.signer), at: now)
     effects.append(
       .serve(ChunkTicket(sequence: sequence, query: query, replica: feed.signer, isForFeed: true)))
     return nil
@@ -130,8 +133,9 @@ extension Replica {
 
   /// The index under which `checkpoints` pins a state for a subscriber that fetches it. Followers
   /// have no seat, so they get indices above every possible member's.
-  private func fetcher(_ id: ReplicaID) -> Seat {
-    feeding.place(of: id).map { Seat(Membership.memberLimit + 1 + $0) } ?? account(of: id)
+  private func pinIndex(ofSubscriber id: ReplicaID) -> Seat {
+    feeding.admittedIndex(of: id).map { Seat(Membership.memberLimit + 1 + $0) }
+      ?? rateLimitIndex(of: id)
   }
 
   private mutating func size(
@@ -151,16 +155,16 @@ extension Replica {
   /// Sends new blocks and checkpoint certificates to all subscribers. A block is sent only after
   /// this replica has executed it, so a follower never gets the block that removes it, or a later
   /// one.
-  mutating func feedSubscribers(into effects: inout Effects) {
+  mutating func sendNewsToSubscribers(into effects: inout Effects) {
     guard execution.isTrusted else { return }
     for index in feeding.subscribers.indices where now < feeding.subscribers[index].endsAt {
       var subscriber = feeding.subscribers[index]
       guard key(ofSubscriber: subscriber.id) == subscriber.key else { continue }
       sendBlocks(to: &subscriber, into: &effects)
       if position.low > subscriber.subscription.certified,
-        checkpoints.servable(at: position.low) != nil
+        checkpoints.servableState(at: position.low) != nil
       {
-        reportProgress(to: &subscriber, into: &effects)
+        sendProgress(to: &subscriber, into: &effects)
       }
       feeding.subscribers[index] = subscriber
     }
@@ -173,28 +177,29 @@ extension Replica {
       subscriber.unconfirmedBytes < parameters.unconfirmedFeedBytes,
       let decision = window.decision(at: subscriber.sent.next),
       decision.sequence > subscriber.furthest
-        || subscriber.spend(PeerAllowances.cost(of: decision.block), at: now)
+        || subscriber.takeTokens(PeerAllowances.cost(of: decision.block), at: now)
     {
-      send(.decision(decision), at: decision.sequence, to: subscriber.id, into: &effects)
+      sendFeed(.decision(decision), at: decision.sequence, to: subscriber.id, into: &effects)
       subscriber.sent = decision.sequence
       subscriber.furthest = max(subscriber.furthest, decision.sequence)
       subscriber.unconfirmedBytes += decision.block.footprint
     }
   }
 
-  private mutating func reportProgress(
+  private mutating func sendProgress(
     to subscriber: inout Feeding.Subscriber, into effects: inout Effects
   ) {
     let known = subscriber.subscription
-    let manifest = manifest(after: known.knownEpoch, offeringState: position.low > known.certified)
+    let manifest = makeManifest(
+      after: known.knownEpoch, offeringState: position.low > known.certified)
     subscriber.subscription.certified = max(known.certified, servableCertificate?.sequence ?? 0)
-    send(.progress(manifest), to: subscriber.id, into: &effects)
+    sendFeed(.progress(manifest), to: subscriber.id, into: &effects)
   }
 
-  private mutating func offerState(
+  private mutating func sendStateOffer(
     to id: ReplicaID, knownEpoch: Epoch, into effects: inout Effects
   ) {
-    checkpoints.recordOffer(to: fetcher(id), at: now)
-    send(.offer(manifest(after: knownEpoch, offeringState: true)), to: id, into: &effects)
+    checkpoints.recordOffer(to: pinIndex(ofSubscriber: id), at: now)
+    sendFeed(.offer(makeManifest(after: knownEpoch, offeringState: true)), to: id, into: &effects)
   }
 }

@@ -44,11 +44,13 @@ struct Following: Sendable {
   /// Whether a feed message from a source may be queued for verification. The current source isn't
   /// limited. The other sources may still send late answers or chunks of state, but are
   /// rate-limited, so that a faulty one can't keep the host's inbox full.
-  mutating func admits(bytes: Int, from peer: ReplicaID, isFetching: Bool, at now: Micros) -> Bool {
+  mutating func takeTokens(
+    forBytes bytes: Int, from peer: ReplicaID, isFetching: Bool, at now: Micros
+  ) -> Bool {
     guard sources.contains(peer) else { return false }
     let cost = min(1 + Int64(bytes >> (isFetching ? 18 : 10)), PeerAllowances.capacity / 2)
     return peer == source
-      || allowances[peer, default: PeerAllowances(peers: 1)].spend(cost, by: Seat(0), at: now)
+      || allowances[peer, default: PeerAllowances(peers: 1)].takeTokens(cost, by: Seat(0), at: now)
   }
 }
 
@@ -67,7 +69,7 @@ extension Replica {
   /// because followers don't measure round trips.
   var feedRound: Micros { max(.milliseconds(1), Micros(parameters.viewTimeout) / 2) }
 
-  mutating func send(
+  mutating func sendFeed(
     _ content: Feed.Content, at sequence: SequenceNumber = 0, to peer: ReplicaID,
     signingWith key: Signer? = nil, into effects: inout Effects
   ) {
@@ -80,19 +82,19 @@ extension Replica {
 
   /// Sends a request to a source, once with each of this follower's keys. During a key rotation,
   /// the follower can't know which key the source currently admits.
-  mutating func ask(
+  mutating func sendToSource(
     _ source: ReplicaID, to question: Feed.Content, at sequence: SequenceNumber = 0,
     into effects: inout Effects
   ) {
     for key in keyring.all {
-      send(question, at: sequence, to: source, signingWith: key, into: &effects)
+      sendFeed(question, at: sequence, to: source, signingWith: key, into: &effects)
     }
   }
 
-  mutating func receive(_ feed: Sealed<Feed>, into effects: inout Effects) -> Rejection? {
+  mutating func onFeed(_ feed: Sealed<Feed>, into effects: inout Effects) -> Rejection? {
     switch feed.body.content {
-    case .subscribe(let subscription): return serve(subscription, of: feed, into: &effects)
-    case .fetch(let query): return serve(query, of: feed, into: &effects)
+    case .subscribe(let subscription): return onSubscription(subscription, of: feed, into: &effects)
+    case .fetch(let query): return onFollowerFetchState(query, of: feed, into: &effects)
     default: guard following.sources.contains(feed.signer) else { return .unsolicited }
     }
     following.lastHeard = (feed.signer, now)
@@ -101,24 +103,24 @@ extension Replica {
       // The next block in order counts as progress, but a block after a gap doesn't. A duplicate
       // from the current source counts too. Without progress the follower would ask for the blocks
       // yet again, and further copies could fill a slow link.
-      let next = lastReceived().next
+      let next = lastReceivedBlock().next
       if decision.sequence == next || decision.sequence < next && feed.signer == following.source {
         following.hasProgress = true
       }
       following.unconfirmedBytes += decision.block.footprint
-      return receive(decision, into: &effects)
+      return onDecision(decision, into: &effects)
     // Accept an offered state only if this follower lacks a usable state, is stalled, or is more
     // than a window behind. While blocks still arrive in time, a source must not be able to make
     // the follower skip some.
     case .offer(let manifest)
     where lacksState || following.subscription?.isRepeated == true
       || manifest.certificate?.sequence ?? 0 > window.high:
-      return receive(manifest, from: feed.signer, into: &effects)
+      return onManifest(manifest, from: feed.signer, into: &effects)
     case .progress(let manifest), .offer(let manifest):
-      for change in manifest.lineage { _ = learn(change, into: &effects) }
-      if let certificate = manifest.certificate { hold(certificate) }
+      for change in manifest.lineage { _ = recordEpochChange(change, into: &effects) }
+      if let certificate = manifest.certificate { holdUntilExecuted(certificate) }
       return nil
-    case .chunk(let chunk): return receive(chunk, from: feed.signer, into: &effects)
+    case .chunk(let chunk): return onChunk(chunk, from: feed.signer, into: &effects)
     case .subscribe, .fetch: return nil
     }
   }
@@ -126,9 +128,11 @@ extension Replica {
   // MARK: Subscribing
 
   /// The last block that this replica can accept before its window moves.
-  private mutating func feedLimit() -> SequenceNumber { min(window.high, position.possibleEnd) }
+  private mutating func lastAcceptableBlock() -> SequenceNumber {
+    min(window.high, position.possibleEnd)
+  }
 
-  private mutating func lastReceived() -> SequenceNumber {
+  private mutating func lastReceivedBlock() -> SequenceNumber {
     var last = execution.executed
     while window.isDecided(last.next) { last = last.next }
     return last
@@ -137,7 +141,7 @@ extension Replica {
   /// Renews the subscription. Switches to the next source if no block has arrived since the last
   /// round, and also every `roundsPerSource` rounds, because a faulty source may be just slow
   /// enough to go unnoticed.
-  mutating func beginFeedRound(into effects: inout Effects) {
+  mutating func rotateSourceAndSubscribe(into effects: inout Effects) {
     let isStalled = !exchange(&following.hasProgress, with: false)
     let previous = following.source
     if following.subscription != nil,
@@ -146,18 +150,19 @@ extension Replica {
       following.cursor += 1
     }
     if following.source != previous {
-      ask(previous, to: .subscribe(Feed.Subscription(received: 0, limit: 0)), into: &effects)
+      sendToSource(
+        previous, to: .subscribe(Feed.Subscription(received: 0, limit: 0)), into: &effects)
     }
-    subscribe(isStalled: isStalled, into: &effects)
+    sendSubscription(isStalled: isStalled, into: &effects)
     // If the feed is stalled, occasionally ask the members directly. They may have made this
     // replica a member in an epoch that its sources don't know of, in which case they connect to it
     // and answer.
-    if isStalled, rounds.number.isMultiple(of: 4) { askForManifest(into: &effects) }
+    if isStalled, rounds.number.isMultiple(of: 4) { sendManifestQueries(into: &effects) }
   }
 
-  private mutating func subscribe(isStalled: Bool, into effects: inout Effects) {
+  private mutating func sendSubscription(isStalled: Bool, into effects: inout Effects) {
     var subscription = Feed.Subscription(
-      received: lastReceived(), limit: feedLimit(),
+      received: lastReceivedBlock(), limit: lastAcceptableBlock(),
       certified: following.certificates.last?.sequence ?? position.low,
       knownEpoch: verifier.latestEpoch)
     subscription.isRepeated = isStalled
@@ -167,22 +172,23 @@ extension Replica {
         && (needsTransfer || execution.executed >= subscription.limit)
     following.subscription = subscription
     following.unconfirmedBytes = 0
-    ask(following.source, to: .subscribe(subscription), into: &effects)
+    sendToSource(following.source, to: .subscribe(subscription), into: &effects)
   }
 
   /// Applies the held checkpoint certificates that have become usable. Renews the subscription,
   /// which confirms the received blocks, before the source reaches the limit of what it may send.
-  mutating func follow(into effects: inout Effects) {
-    useCertificates(into: &effects)
+  mutating func adoptCertificatesAndResubscribe(into effects: inout Effects) {
+    adoptHeldCertificates(into: &effects)
     guard isFollower, let last = following.subscription else { return }
-    let received = lastReceived()
+    let received = lastReceivedBlock()
     let needsRoom =
-      feedLimit() > last.limit && received.advanced(by: parameters.window / 2) >= last.limit
+      lastAcceptableBlock() > last.limit
+      && received.advanced(by: parameters.window / 2) >= last.limit
     if needsRoom || verifier.latestEpoch > last.knownEpoch
       || received.distance(after: last.received) >= Following.blocksPerConfirmation
       || following.unconfirmedBytes > parameters.unconfirmedFeedBytes / 4
     {
-      subscribe(isStalled: false, into: &effects)
+      sendSubscription(isStalled: false, into: &effects)
     }
   }
 
@@ -190,7 +196,7 @@ extension Replica {
 
   /// Holds a checkpoint certificate back until this follower has computed that checkpoint itself.
   /// Certificates that end an epoch are skipped, because `lineage` already keeps them.
-  private mutating func hold(_ certificate: CheckpointCertificate) {
+  private mutating func holdUntilExecuted(_ certificate: CheckpointCertificate) {
     guard isFollower, !certificate.endsEpoch, certificate.sequence > position.low,
       !following.certificates.contains(where: { $0.sequence == certificate.sequence })
     else { return }
@@ -199,7 +205,7 @@ extension Replica {
     if following.certificates.count > parameters.window { following.certificates.removeLast() }
   }
 
-  private mutating func useCertificates(into effects: inout Effects) {
+  private mutating func adoptHeldCertificates(into effects: inout Effects) {
     guard execution.isTrusted else { return }
     let low = position.low
     let epoch = position.epoch
@@ -207,15 +213,15 @@ extension Replica {
     while let next = following.certificates.first, next.epoch == position.epoch {
       // If execution has reached the end of the window, apply the next certificate even though this
       // follower lacks its state. No earlier certificate is here to move the window.
-      let isBlocked = execution.executed >= feedLimit() && execution.unsaved.isEmpty
-      guard checkpoints.image(at: next.sequence) != nil || isBlocked else { break }
+      let isBlocked = execution.executed >= lastAcceptableBlock() && execution.unsaved.isEmpty
+      guard checkpoints.ownState(at: next.sequence) != nil || isBlocked else { break }
       following.certificates.removeFirst()
-      if verifier.termFault(of: next) == nil { learn(next, into: &effects) }
+      if verifier.termFault(of: next) == nil { onPeerCheckpointCertificate(next, into: &effects) }
     }
     if let end = lineage.change(to: position.epoch.next)?.certificate,
-      checkpoints.image(at: end.sequence) != nil
+      checkpoints.ownState(at: end.sequence) != nil
     {
-      learn(end, into: &effects)
+      onPeerCheckpointCertificate(end, into: &effects)
     }
   }
 }

@@ -35,8 +35,9 @@ extension Replica {
       // Request all missing blocks at once. Fetching them one by one would take a round trip each.
       for header in missing where viewChanges.requestedBlocks.insert(header.digest).inserted {
         let holders = changes.filter { $0.isLocked(on: header) }.map(\.signer)
-        let asked = rotating(holders, count: pacemaker.widened(2), for: header.height.rawValue)
-        requestBlock(header.digest, at: header.height, from: asked, into: &effects)
+        let asked = rotatingSelection(
+          of: holders, count: pacemaker.peersToAsk(normally: 2), for: header.height.rawValue)
+        sendFetchBlock(header.digest, at: header.height, from: asked, into: &effects)
       }
       changes.removeAll { $0.isLocked(on: first) }
     }
@@ -53,7 +54,7 @@ extension Replica {
   /// Stores a block that this leader has requested in order to open its view. Returns false if the
   /// block wasn't requested. Each member's view-change can cause one request for each sequence,
   /// which is why a slot may hold about one block for each member.
-  mutating func addToOpening(_ block: Block, into effects: inout Effects) -> Bool {
+  mutating func storeBlockForNewView(_ block: Block, into effects: inout Effects) -> Bool {
     guard phase == .changingView, isLeader, isMissing(block.header),
       viewChanges.requestedBlocks.remove(block.digest) != nil
     else { return false }
@@ -66,11 +67,11 @@ extension Replica {
           viewChanges.requestedBlocks.contains($0.digest)
         }
     }
-    if isWhole { viewChangesGathered(into: &effects) }
+    if isWhole { checkForViewChangeQuorum(into: &effects) }
     return true
   }
 
-  mutating func openView(into effects: inout Effects) {
+  mutating func sendNewViewIfReady(into effects: inout Effects) {
     let gathered = usableViewChanges(into: &effects)
     guard quorum.isReached(by: power(of: gathered)) else { return }
     let selection = Selection(of: gathered, chain: chain)
@@ -84,7 +85,7 @@ extension Replica {
     let opened = OpenedView(newView: newView, viewChanges: gathered)
     persist(opened, into: &effects)
     effects.append(.send(.newView(newView), to: nil))
-    enter(opened, into: &effects)
+    enterView(opened, into: &effects)
   }
 
   /// Writes a new-view to the journal after its view-changes, so that a crash can't leave the
@@ -96,22 +97,22 @@ extension Replica {
 
   // MARK: Receiving a new-view
 
-  mutating func receive(_ newView: NewView, into effects: inout Effects) -> Rejection? {
+  mutating func onNewView(_ newView: NewView, into effects: inout Effects) -> Rejection? {
     let statement = newView.statement
-    if let fault = wrongEpoch(statement.epoch) { return fault }
+    if let fault = epochError(for: statement.epoch) { return fault }
     guard statement.view >= view else { return .staleView }
     if statement.view == view, phase == .active || viewChanges.awaited != nil {
       guard let known = phase == .active ? openedBy?.newView : viewChanges.awaited?.newView,
         known.statement != statement
       else { return .duplicate }
-      convict(.conflict(known.signed, newView.signed), into: &effects)
+      storeAndSendEvidence(.conflict(known.signed, newView.signed), into: &effects)
       abandonView(.equivocated, into: &effects)
       return .equivocation
     }
     for named in newView.body.viewChanges { checkForConflict(named, into: &effects) }
     var opening = Opening(newView)
     for viewChange in viewChanges.viewChanges(for: statement.view) { _ = opening.add(viewChange) }
-    if let opened = opening.whole { return enterIfSound(opened, into: &effects) }
+    if let opened = opening.whole { return enterViewIfValid(opened, into: &effects) }
     waitFor(view: statement.view, into: &effects)
     viewChanges.awaited = opening
     // Start the view-change timer unless it is running. The signed statements in the new-view prove
@@ -120,15 +121,15 @@ extension Replica {
     // If this replica sent no view-change for this view, it was left behind: ask the leader for the
     // missing view-changes at once. If it did send one, the others are usually on their way, so it
     // asks only in its next retransmission round.
-    if ownViewChange == nil { ask(newView.signer, part: 0, into: &effects) }
+    if ownViewChange == nil { sendFetchViewChanges(to: newView.signer, part: 0, into: &effects) }
     return nil
   }
 
   /// Enters the awaited view if all its view-changes are here.
-  mutating func enterIfWhole(into effects: inout Effects) {
+  mutating func enterViewIfComplete(into effects: inout Effects) {
     guard let opened = viewChanges.awaited?.whole else { return }
     viewChanges.awaited = nil
-    guard let rejection = enterIfSound(opened, into: &effects) else { return }
+    guard let rejection = enterViewIfValid(opened, into: &effects) else { return }
     let leader = opened.newView.signer
     if let seat = members.seat(of: leader) { allowances.charge(seat, for: rejection, at: now) }
     effects.report(.rejected(rejection, kind: .newView, from: leader))
@@ -136,7 +137,7 @@ extension Replica {
 
   /// Enters the view if the new-view follows from its view-changes. Otherwise its leader is faulty
   /// and suspected.
-  private mutating func enterIfSound(
+  private mutating func enterViewIfValid(
     _ opened: OpenedView, into effects: inout Effects
   ) -> Rejection? {
     if let fault = verifier.fault(of: opened.newView, restingOn: opened.viewChanges) {
@@ -149,7 +150,7 @@ extension Replica {
       checkForOmission(viewChange, seat: seat, into: &effects)
     }
     persist(opened, into: &effects)
-    enter(opened, into: &effects)
+    enterView(opened, into: &effects)
     return nil
   }
 
@@ -157,7 +158,7 @@ extension Replica {
   /// next one.
   private mutating func abandonView(_ suspicion: Suspicion, into effects: inout Effects) {
     viewChanges.awaited = nil
-    leave(for: view.next, because: suspicion, into: &effects)
+    sendViewChange(for: view.next, because: suspicion, into: &effects)
   }
 
   /// Convicts a member that has signed two different view-changes for one view. The signed
@@ -171,7 +172,7 @@ extension Replica {
     }
     for case let other? in known
     where other.statement.view == signed.statement.view && other.statement != signed.statement {
-      convict(.conflict(other, signed), into: &effects)
+      storeAndSendEvidence(.conflict(other, signed), into: &effects)
     }
   }
 
@@ -180,20 +181,21 @@ extension Replica {
   /// Requests the view-changes that the awaited new-view names and this replica lacks. It asks the
   /// leader, which may be the only one to have some of them. In case the leader doesn't answer, it
   /// also asks other members, which change each round.
-  mutating func fetchNamed(into effects: inout Effects) {
+  mutating func fetchMissingViewChanges(into effects: inout Effects) {
     guard let leader = viewChanges.awaited?.newView.signer else { return }
-    ask(leader, part: 0, into: &effects)
+    sendFetchViewChanges(to: leader, part: 0, into: &effects)
     let others = members.members.map(\.id).filter { $0 != id && $0 != leader }
     let first = Int(truncatingIfNeeded: rounds.number) &* (Self.peersAsked - 1)
     for part in 1..<min(Self.peersAsked, others.count + 1) {
-      ask(others[((first &+ part) & Int.max) % others.count], part: part, into: &effects)
+      sendFetchViewChanges(
+        to: others[((first &+ part) & Int.max) % others.count], part: part, into: &effects)
     }
   }
 
   /// Asks a peer for as many missing view-changes as fit in one query. If more are missing, `part`
   /// selects where in the list the query starts, so that different peers are asked for different
   /// ones.
-  private func ask(_ peer: ReplicaID, part: Int, into effects: inout Effects) {
+  private func sendFetchViewChanges(to peer: ReplicaID, part: Int, into effects: inout Effects) {
     // A rejoining replica asks too, although it can't vote yet. It has to enter later views before
     // it may vote again.
     guard let awaited = viewChanges.awaited, peer != id, ownSeat != nil || rejoining != nil else {
@@ -208,15 +210,15 @@ extension Replica {
     effects.append(.send(.fetchViewChanges(query), to: peer))
   }
 
-  mutating func receive(
+  mutating func onFetchViewChanges(
     _ query: Sealed<ViewChangeQuery>, seat: Seat, into effects: inout Effects
   ) -> Rejection? {
     let statement = query.statement
-    if let fault = wrongEpoch(statement.epoch) { return fault }
-    guard allowances.spend(1, by: seat, at: now) else { return .overQuota }
+    if let fault = epochError(for: statement.epoch) { return fault }
+    guard allowances.takeTokens(1, by: seat, at: now) else { return .overQuota }
     for name in query.body.wanted {
       guard let viewChange = viewChange(name, for: statement.view) else { continue }
-      guard allowances.spend(PeerAllowances.namedViewChangeCost, by: seat, at: now) else {
+      guard allowances.takeTokens(PeerAllowances.namedViewChangeCost, by: seat, at: now) else {
         return .overQuota
       }
       effects.append(.send(.viewChange(viewChange), to: query.signer))
@@ -242,33 +244,35 @@ extension Replica {
   // MARK: Entering
 
   /// Starts the view with the proposals that follow from the view-changes.
-  private mutating func enter(_ opened: OpenedView, into effects: inout Effects) {
+  private mutating func enterView(_ opened: OpenedView, into effects: inout Effects) {
     let selection = Selection(of: opened.viewChanges, chain: chain)
     let epoch = position.epoch
     view = opened.newView.statement.view
     votedView = view
-    // Stay in `.changingView` for the moment. `learn` below may replay buffered messages, and these
+    // Stay in `.changingView` for the moment. `onPeerCheckpointCertificate` below may replay buffered messages, and these
     // must not be handled until the selected blocks are in their slots.
     phase = .changingView
     openedBy = opened
     window.forgetView()
-    beginTerm(into: &effects)
+    resetForEnteredView(into: &effects)
     effects.report(.enteredView(position.epoch, view, leader: currentLeader))
-    if let certificate = selection.certificate { learn(certificate, into: &effects) }
+    if let certificate = selection.certificate {
+      onPeerCheckpointCertificate(certificate, into: &effects)
+    }
     // If the checkpoint has ended the epoch, this view is obsolete: the replica is already in view
     // 0 of the next epoch.
     guard position.epoch == epoch else { return }
     phase = .active
-    proposeAgain(into: &effects)
-    advance(from: window.low.next, into: &effects)
+    reproposeSelectedBlocks(into: &effects)
+    advanceSlots(from: window.low.next, into: &effects)
     handleEarlyMessages(into: &effects)
   }
 
-  mutating func beginTerm(into effects: inout Effects) {
-    endTerm(into: &effects)
+  mutating func resetForEnteredView(into effects: inout Effects) {
+    resetViewState(into: &effects)
     effects.append(.beganView)
     pacemaker.beginView(at: now)
-    recordRoundProgress()
+    resetRetransmissionBackoff()
   }
 
   /// Puts the blocks that the new view must propose again into their slots, as this view's
@@ -278,7 +282,7 @@ extension Replica {
   /// This runs again whenever the window moves, because some of the blocks may lie above the window
   /// at first. That happens if the replica couldn't adopt the view's checkpoint because its own
   /// state has diverged.
-  mutating func proposeAgain(into effects: inout Effects) {
+  mutating func reproposeSelectedBlocks(into effects: inout Effects) {
     guard phase == .active, let opened = openedBy, Selection.end(of: opened.newView) > window.low
     else { return }
     let selection = Selection(of: opened.viewChanges, chain: chain)
@@ -291,24 +295,24 @@ extension Replica {
       window[sequence].proposal?.isVotedFor = isLeader
       effects.report(.accepted(sequence, digest, view))
       if let block = window[sequence].block(digest) {
-        window[sequence].keep(block)
+        window[sequence].storeAndDropUnused(block)
         effects.append(.persist(.block(block)))
         // Don't mark the requests of an already executed block as proposed. The block won't run
         // again, so requests that it skipped for lack of budget must stay available for a later
         // block.
         if sequence > executed { effects.append(.proposed(block)) }
-        advance(from: sequence, into: &effects)
+        advanceSlots(from: sequence, into: &effects)
       } else {
-        requestBlock(digest, at: sequence, into: &effects)
+        sendFetchBlock(digest, at: sequence, into: &effects)
       }
     }
   }
 
   /// Sends the current view's new-view to a peer that hasn't entered the view yet, if the peer's
   /// rate limit allows. The peer then fetches the view-changes that it lacks.
-  mutating func repeatNewView(to seat: Seat, into effects: inout Effects) {
+  mutating func resendNewView(to seat: Seat, into effects: inout Effects) {
     guard let openedBy, seat != ownSeat,
-      allowances.spend(PeerAllowances.newViewCost, by: seat, at: now)
+      allowances.takeTokens(PeerAllowances.newViewCost, by: seat, at: now)
     else { return }
     effects.append(.send(.newView(openedBy.newView), to: members[seat].id))
   }

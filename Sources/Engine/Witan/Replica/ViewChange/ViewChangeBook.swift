@@ -40,7 +40,7 @@ struct ViewChangeBook: Sendable {
   subscript(seat: Seat) -> ViewChange? { latest.isEmpty ? nil : latest[seat.index] }
 
   /// Replaces a member's earlier view-change.
-  mutating func keep(_ viewChange: ViewChange, from seat: Seat) {
+  mutating func store(_ viewChange: ViewChange, from seat: Seat) {
     if latest.isEmpty { latest = Array(repeating: nil, count: peers) }
     latest[seat.index] = viewChange
   }
@@ -56,7 +56,7 @@ struct ViewChangeBook: Sendable {
   /// A bit mask of the members whose view-change for this view or a later one has arrived. It goes
   /// into the status, so that these members don't send theirs again. Seats that are 64 apart share
   /// a bit, which is set only if all their view-changes have arrived.
-  func heard(from view: View) -> UInt64 {
+  func maskOfSenders(from view: View) -> UInt64 {
     guard !latest.isEmpty else { return 0 }
     var known: UInt64 = 0
     var missing: UInt64 = 0

@@ -82,9 +82,10 @@ struct ProvedClaimTests {
     }
     for request in requests {
       #expect(bank.ledger.accepts(request))
-      #expect(bank.ledger.deployment.validate(block([request])) == .valid)
+      #expect(bank.ledger.deployment.validateExceptClaims(block([request])) == .valid)
     }
-    guard case .invalid(let reason) = bank.ledger.deployment.validate(block(requests)) else {
+    guard case .invalid(let reason) = bank.ledger.deployment.validateExceptClaims(block(requests))
+    else {
       Issue.record("the block is valid")
       return
     }

@@ -29,7 +29,7 @@ struct EarlyMessagesTests {
     var early = EarlyMessages(peers: 4, parameters: Parameters())
     #expect(early.isEmpty)
     for (view, id) in [(5, 2), (3, 1), (4, 2)] as [(View, ReplicaID)] {
-      #expect(early.keep(try vote(view, 1, by: id), from: Seat(Int(id.rawValue))) == true)
+      #expect(early.store(try vote(view, 1, by: id), from: Seat(Int(id.rawValue))) == true)
     }
     #expect(!early.isEmpty)
     #expect(early.drain().compactMap { $0.value.signed?.statement.view } == [3, 5, 4])
@@ -44,12 +44,12 @@ struct EarlyMessagesTests {
     var early = EarlyMessages(peers: 4, parameters: parameters)
     var kept = 0
     for view in (1...100).map({ View($0) }) {
-      if early.keep(try vote(view, 1, by: 1), from: Seat(1)) { kept += 1 }
+      if early.store(try vote(view, 1, by: 1), from: Seat(1)) { kept += 1 }
     }
     #expect(kept == 24)
-    #expect(early.keep(try vote(1, 1, by: 2), from: Seat(2)) == true)
+    #expect(early.store(try vote(1, 1, by: 2), from: Seat(2)) == true)
     #expect(early.drain().count == 25)
-    #expect(early.keep(try vote(1, 1, by: 1), from: Seat(1)) == true, "the quota comes back")
+    #expect(early.store(try vote(1, 1, by: 1), from: Seat(1)) == true, "the quota comes back")
   }
 
   @Test("F43: early blocks are limited by their bytes")
@@ -57,20 +57,20 @@ struct EarlyMessagesTests {
     var early = EarlyMessages(peers: 4, parameters: Parameters())
     var kept = 0
     for sequence in UInt64(1)...10
-    where early.keep(try proposal(SequenceNumber(sequence), bytes: 500_000), from: Seat(0)) {
+    where early.store(try proposal(SequenceNumber(sequence), bytes: 500_000), from: Seat(0)) {
       kept += 1
     }
     #expect(kept == 2)
-    #expect(early.keep(try vote(1, 1, by: 1), from: Seat(1)) == true)
+    #expect(early.store(try vote(1, 1, by: 1), from: Seat(1)) == true)
   }
 
   @Test("A repeated message is kept once")
   func repetition() throws {
     var early = EarlyMessages(peers: 4, parameters: Parameters())
-    #expect(early.keep(try vote(1, 1, by: 1), from: Seat(1)) == true)
+    #expect(early.store(try vote(1, 1, by: 1), from: Seat(1)) == true)
     let repeated = try vote(1, 1, by: 1)
-    for _ in 0..<1_000 { #expect(early.keep(repeated, from: Seat(1)) == false) }
-    #expect(early.keep(try vote(1, 2, by: 1), from: Seat(1)) == true)
+    for _ in 0..<1_000 { #expect(early.store(repeated, from: Seat(1)) == false) }
+    #expect(early.store(try vote(1, 2, by: 1), from: Seat(1)) == true)
     #expect(early.drain().count == 2)
   }
 }

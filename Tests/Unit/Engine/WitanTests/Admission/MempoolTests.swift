@@ -28,14 +28,14 @@ struct MempoolTests {
     var mempool = Mempool()
     let copied = request(1, of: 1)
     add(1, from: 666, to: &mempool)
-    #expect(mempool.shed(afterServing: [.address(666)], at: .seconds(1)).isEmpty)
+    #expect(mempool.shedLoad(afterServing: [.address(666)], at: .seconds(1)).isEmpty)
     #expect(mempool.addCopy(of: copied, from: .address(1), at: .seconds(1)) == [])
     #expect(mempool.addCopy(of: copied, from: .address(1), at: .seconds(1)) == nil)
     // The client's own copy hasn't waited as long as the first one.
-    #expect(mempool.shed(afterServing: [.address(1), .address(666)], at: .seconds(2)).isEmpty)
+    #expect(mempool.shedLoad(afterServing: [.address(1), .address(666)], at: .seconds(2)).isEmpty)
     #expect(mempool.takeDroppedCopies().map(\.sender) == [.address(666)])
     #expect(mempool.senders(of: copied.digest) == [.address(1)])
-    #expect(mempool.shed(afterServing: [.address(1)], at: .seconds(3)) == [copied])
+    #expect(mempool.shedLoad(afterServing: [.address(1)], at: .seconds(3)) == [copied])
     #expect(!mempool.isCharged)
   }
 
@@ -45,7 +45,7 @@ struct MempoolTests {
     for address in 1...addresses { add(address, from: address, to: &mempool) }
     add(99, from: addresses, to: &mempool)
     _ = mempool.recordProposed([request(99, of: 99).digest], pace: ExecutionPace(), at: .seconds(2))
-    let refused = (0..<20).flatMap { _ in mempool.shed(afterServing: [], at: .seconds(2)) }
+    let refused = (0..<20).flatMap { _ in mempool.shedLoad(afterServing: [], at: .seconds(2)) }
     #expect(refused.count == (addresses > 64 ? 65 : 0))
   }
 
@@ -66,7 +66,7 @@ struct MempoolTests {
   {
     var mempool = Mempool()
     func shed(afterServing address: UInt64, at seconds: UInt64) -> [UInt64] {
-      mempool.shed(afterServing: [.address(address)], at: .seconds(seconds)).map(\.number)
+      mempool.shedLoad(afterServing: [.address(address)], at: .seconds(seconds)).map(\.number)
     }
     for number in UInt64(1)...2 { add(number, from: number, to: &mempool) }
     for second in UInt64(1)...5 { #expect(shed(afterServing: 99, at: second) == []) }

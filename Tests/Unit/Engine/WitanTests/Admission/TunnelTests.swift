@@ -37,14 +37,14 @@ struct TunnelTests {
   ) -> [UInt64] {
     let name = CallName(digest: request.digest, isRequest: true)
     let response = CallResponse(name: name, isBusy: isBusy, frame: [1])
-    tunnel.receive(.response(response, lane), from: member, at: 0)
+    tunnel.onFrame(.response(response, lane), from: member, at: 0)
     return actions().compactMap { if case .deliver(_, _, let client) = $0 { client } else { nil } }
   }
 
   @Test mutating func `a member's calls arrive over two connections, and a stranger's not at all`()
   {
     for member: ReplicaID in [1, 2, 9] {
-      for lane in Tunnel.Lane.allCases { tunnel.receive(.call([7], lane), from: member, at: 0) }
+      for lane in Tunnel.Lane.allCases { tunnel.onFrame(.call([7], lane), from: member, at: 0) }
     }
     let owners = actions().map { action -> String? in
       guard case .serve([7], let connection) = action else { return nil }
@@ -73,7 +73,7 @@ struct TunnelTests {
     let request = network.request()
     #expect(forward(request, to: [1]) == true)
     respond(to: request, from: 2)
-    for member: ReplicaID in [2, 3] { tunnel.repeatCalls(to: member) }
+    for member: ReplicaID in [2, 3] { tunnel.resendCalls(to: member) }
     #expect(actions() == [.send(.call(Call.request(request).encoded, .organisation), to: [3])])
   }
 

@@ -23,7 +23,8 @@ struct SlotWindowTests {
       #expect(sequences.filter(window.contains) == (1...4).map { low.advanced(by: $0) })
       let least = low.rawValue - min(4, low.rawValue)
       #expect(
-        sequences.filter(window.keeps) == (least + 1...low.rawValue + 4).map { SequenceNumber($0) })
+        sequences.filter(window.canStoreDecision)
+          == (least + 1...low.rawValue + 4).map { SequenceNumber($0) })
     }
     window.advance(to: SequenceNumber(.max))
     #expect(window.sequences.isEmpty)
@@ -34,7 +35,9 @@ struct SlotWindowTests {
   func spareSlots() throws {
     let network = try Network()
     var window = SlotWindow(low: 3, size: 3)
-    for sequence in [4, 5, 6] as [SequenceNumber] { window[sequence].keep(network.block(sequence)) }
+    for sequence in [4, 5, 6] as [SequenceNumber] {
+      window[sequence].storeAndDropUnused(network.block(sequence))
+    }
     #expect(window.blocks.count == 3)
     window.advance(to: 9)
     #expect(window.blocks.isEmpty)

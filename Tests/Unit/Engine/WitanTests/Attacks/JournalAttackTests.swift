@@ -27,7 +27,7 @@ struct JournalAttackTests {
     cluster.flushJournals()
     let locks = cluster[3].locks
     var host = cluster.nodes[3].host
-    #expect(host.loss(inRestartFrom: cluster.nodes[3].recovery) == nil)
+    #expect(host.forgottenCommitment(inRestartFrom: cluster.nodes[3].recovery) == nil)
     try cluster.restart(3)
     #expect(locks.count == 2 && cluster[3].locks == locks)
     // Its next view-change shows them, so that it can't hide its commit.

@@ -130,7 +130,7 @@ struct RepeatedMessageTests {
     let wrong = cluster.vote(.checkpoint, for: .zero, at: 3, by: 1)
     for _ in 0..<100 { cluster.send(.checkpoint(wrong), to: 3, from: 2) }
     var allowances = cluster.nodes[3].replica.allowances
-    let isUntouched = allowances.spend(PeerAllowances.capacity, by: Seat(1), at: cluster.now)
+    let isUntouched = allowances.takeTokens(PeerAllowances.capacity, by: Seat(1), at: cluster.now)
     #expect(isUntouched)
   }
 }

@@ -18,7 +18,7 @@ extension ManualCluster {
   /// Removes pages from a node's disk, or overwrites them, without its host's knowledge.
   mutating func damage(_ digests: some Sequence<Digest>, of index: Int, with page: Page? = nil) {
     for digest in digests { nodes[index].disk.worker.store.pages[digest] = page }
-    nodes[index].host.read(from: nodes[index].disk.worker.pages)
+    nodes[index].host.replacePageSource(with: nodes[index].disk.worker.pages)
   }
 
   /// The digests of the pages that some nodes sent in chunks.

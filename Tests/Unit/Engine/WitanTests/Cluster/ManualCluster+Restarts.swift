@@ -73,7 +73,7 @@ extension ManualCluster {
   ) {
     nodes[index].host.hosted = HostedApplication(state)
     nodes[index].host.hosted.executed = sequence
-    nodes[index].host.read(from: nodes[index].disk.worker.pages)
+    nodes[index].host.replacePageSource(with: nodes[index].disk.worker.pages)
   }
 
   /// A cluster where the state of r3 is damaged after the second block. It finds out after `last`

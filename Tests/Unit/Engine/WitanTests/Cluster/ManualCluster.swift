@@ -248,7 +248,7 @@ struct ManualCluster: MessageForger {
     now = max(now, due)
     act(at: index) {
       $0.engine.now = $1
-      $0.engine.fire(timer)
+      $0.engine.onTimer(timer)
     }
     return true
   }
@@ -352,7 +352,7 @@ extension Engine {
     var effects = effects
     withReplica {
       $0.now = moment.uptime
-      $0.leave(for: view, because: suspicion, into: &effects)
+      $0.sendViewChange(for: view, because: suspicion, into: &effects)
     }
     self.effects = effects
     performEffects()

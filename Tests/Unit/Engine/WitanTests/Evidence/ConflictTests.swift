@@ -139,7 +139,7 @@ struct ConflictTests {
       conflict(.viewChange, by: 1),
     ]
     let kept = (new + new + [conflict(.commit, by: 1, at: 9)]).map {
-      keeper.keep($0, against: network.signer($0.culprit).publicKey)
+      keeper.store($0, against: network.signer($0.culprit).publicKey)
     }
     #expect(kept == new.map { _ in true } + new.map { _ in false } + [false])
     #expect(keeper.evidence == new)

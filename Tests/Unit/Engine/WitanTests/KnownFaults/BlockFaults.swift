@@ -168,8 +168,8 @@ struct BlockFaults {
     #expect(Set(cluster.sent(.prepare, by: 3).map(\.statement.digest)) == Set(blocks.map(\.digest)))
   }
 
-  // Red if `plan` depends on anything that may differ between replicas, such as the mempool or the
-  // clock.
+  // Red if `ExecutionPlan` depends on anything that may differ between replicas, such as the
+  // mempool or the clock.
   @Test("F15: execution depends only on the replicated state")
   func f15OnlyReplicatedStateDecides() throws {
     var cluster = try ManualCluster {

@@ -156,7 +156,7 @@ struct FloodFaults {
     #expect((1...30).contains(sent))
   }
 
-  // Red if `helpIntoView` ignores the view-changes that the status lists.
+  // Red if `resendNewViewOrViewChange` ignores the view-changes that the status lists.
   @Test("F46: a replica isn't sent view-changes that it already has")
   func f46ViewChangesAreSentOnce() throws {
     var cluster = try ManualCluster(faulty: [1, 2, 3])

@@ -23,7 +23,8 @@ struct StateFaults {
     #expect(cluster.nodes[1].host.waitingRequests == 0)
   }
 
-  // Red if `CheckpointBook.quorum` needs only f + 1 votes, or adds votes for different states.
+  // Red if `CheckpointBook.stateWithQuorum` needs only f + 1 votes, or adds votes for different
+  // states.
   @Test("F33: a checkpoint becomes stable by a quorum's votes for the replica's own state")
   func f33AQuorumForOneState() throws {
     var cluster = try ManualCluster(7, faulty: [0, 1, 2, 3, 4, 5])
@@ -238,7 +239,7 @@ struct StateFaults {
       for index in 1...2 { cluster.send(.checkpoint(vote), to: index) }
     }
     #expect(cluster[1].executed == 56 && cluster[1].stableCheckpoint?.sequence == 40)
-    let summary = try #require(cluster[1].checkpoints.image(at: 56)).summary
+    let summary = try #require(cluster[1].checkpoints.ownState(at: 56)).summary
     cluster.send(cluster.manifest(cluster.certificate(summary)), to: 3)
     cluster.delivers = { _ in true }
     cluster.elapse(.seconds(20))
@@ -284,7 +285,7 @@ struct StateFaults {
     #expect(cluster.isConsistent)
   }
 
-  // Red if `takeCheckpoint` doesn't ignore members that can't form an epoch.
+  // Red if `recordAndSendCheckpoint` doesn't ignore members that can't form an epoch.
   @Test("F41: members that can't form an epoch change nothing")
   func f41MalformedReconfiguration() throws {
     var cluster = try ManualCluster { $0.epochLength = 4 }

@@ -116,16 +116,18 @@ struct TransferFaults {
         if let fetched {
           // A faulty peer asks for every state, to have them all kept.
           for held in 1..<sequence {
-            book.recordAsked(for: SequenceNumber(held), by: Seat(1), at: .seconds(sequence))
+            book.recordFetch(of: SequenceNumber(held), by: Seat(1), at: .seconds(sequence))
           }
-          book.recordAsked(for: fetched, by: Seat(2), at: .seconds(sequence))
+          book.recordFetch(of: fetched, by: Seat(2), at: .seconds(sequence))
         }
         let summary = network.summary(at: SequenceNumber(sequence))
-        book.becomeStable(
+        book.makeStable(
           CheckpointRecord(summary: summary, nextMembers: nil), at: .seconds(sequence))
       }
     }
-    func served() -> [UInt64] { (1...40).filter { book.servable(at: SequenceNumber($0)) != nil } }
+    func served() -> [UInt64] {
+      (1...40).filter { book.servableState(at: SequenceNumber($0)) != nil }
+    }
     certify(1...9)
     #expect(served() == [9])
     certify(10...30, fetching: 9)

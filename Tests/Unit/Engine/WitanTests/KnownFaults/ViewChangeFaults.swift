@@ -98,7 +98,7 @@ struct ViewChangeFaults {
     #expect(cluster.sent(.prepare, by: 3).isEmpty)
   }
 
-  // Red if `enter` accepts early proposals before the selected blocks.
+  // Red if `enterView` accepts early proposals before the selected blocks.
   @Test("F5, F19: an early proposal doesn't replace a prepared block")
   func f5EarlyProposalsComeLast() throws {
     var cluster = try ManualCluster(faulty: [0, 1, 2])

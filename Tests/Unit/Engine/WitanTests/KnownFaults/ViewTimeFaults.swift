@@ -6,7 +6,7 @@ import WitanCrypto
 /// F21, F22 and F26–F29: timers and views. Each test names the changes to the core that turn it
 /// red.
 struct ViewTimeFaults {
-  // Red if `endRound` doesn't repeat the view-change.
+  // Red if `endRetransmissionRound` doesn't repeat the view-change.
   @Test("F21: lost view-changes and new-views are sent again", arguments: [2, 4, 6])
   func f21LostViewChanges(losses: Int) throws {
     var cluster = try ManualCluster(faulty: [0])
@@ -133,7 +133,7 @@ struct ViewTimeFaults {
     #expect(cluster.sent(.newView, by: 1).count == 1)
   }
 
-  // Red if `enter` doesn't return waiting requests to the application, or `watchProgress` isn't
+  // Red if `enterView` doesn't return waiting requests to the application, or `watchProgress` isn't
   // called.
   @Test("F27: requests survive view changes and are proposed by the next leader")
   func f27NothingIsLost() throws {
@@ -274,7 +274,7 @@ struct ViewTimeFaults {
     #expect(cluster[0].view == 1)
   }
 
-  // Red if `recordRoundProgress` doesn't shorten a long status timer.
+  // Red if `resetRetransmissionBackoff` doesn't shorten a long status timer.
   @Test("F21: pauses between status messages end with new decisions")
   func f21PausesEnd() throws {
     var cluster = try ManualCluster(faulty: [0, 1, 2])

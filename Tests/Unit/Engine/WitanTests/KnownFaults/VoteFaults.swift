@@ -28,7 +28,7 @@ struct VoteFaults {
     #expect(cluster.decided(by: 3).isEmpty)
   }
 
-  // Red if `VoteTally.count` starts with all votes instead of those for the block.
+  // Red if `VoteTally.setCountedBlock` starts with all votes instead of those for the block.
   @Test("F1: votes before the proposal count only for their own block")
   mutating func f1EarlyVotesAreCountedApart() throws {
     cluster.send(cluster.prepare(other, by: 1), to: 3)
@@ -52,7 +52,7 @@ struct VoteFaults {
     for proof in cluster.evidence { try proof.verify(cluster.genesis, scheme: cluster.scheme) }
   }
 
-  // Red if `receive(prepare:)` counts the leader's prepare beside its proposal.
+  // Red if `onPrepare` counts the leader's prepare beside its proposal.
   @Test("F4: a leader's proposal is its prepare (deviation from OSDI §4.2)")
   func f4TheLeaderVotesOnce() throws {
     var cluster = try ManualCluster(7, faulty: [0, 1, 2, 3, 4, 5])
@@ -123,7 +123,8 @@ struct VoteFaults {
     }
   }
 
-  // Red if `ignore` doesn't compare views, or `vote` doesn't wait for the verdict.
+  // Red if `ignore` doesn't compare views, or `sendPrePrepareOrPrepare` doesn't wait for the
+  // verdict.
   @Test("F7, OSDI §4.2: a replica commits only when prepared, with a positive verdict")
   mutating func f7NoCommitBeforePrepared() throws {
     cluster.verdict = { _, _ in nil }
@@ -141,7 +142,7 @@ struct VoteFaults {
     #expect(cluster.sent(.commit, by: 3).count == 1)
   }
 
-  // Red if `canPrepare` doesn't compare a block's predecessor with the lock below it.
+  // Red if `canSendCommit` doesn't compare a block's predecessor with the lock below it.
   @Test("F16: a block isn't prepared when its predecessor was replaced")
   mutating func f16WhatFollowsASupersededBlock() throws {
     for isSuperseded in [true, false] {
@@ -175,7 +176,7 @@ struct VoteFaults {
     #expect(cluster[3].executed == 1)
   }
 
-  // Red if `link` isn't called when a predecessor is decided elsewhere.
+  // Red if `checkAgainstParent` isn't called when a predecessor is decided elsewhere.
   @Test("F9: a waiting proposal is accepted once its predecessor is decided")
   func f9AWaitingProposalIsTakenUp() throws {
     var cluster = try ManualCluster()
@@ -192,7 +193,7 @@ struct VoteFaults {
     #expect([0, 1, 3].map { cluster[$0].view } == [0, 0, 0])
   }
 
-  // Red if `receive(fetched:)` accepts blocks only for accepted proposals.
+  // Red if `onBlock` accepts blocks only for accepted proposals.
   @Test("F9: a quorum's commits and a fetched block decide without the proposal")
   mutating func f9CommitsAndABlockDecide() throws {
     for index in 0...2 { cluster.send(cluster.commit(block, by: index), to: 3) }
@@ -207,7 +208,7 @@ struct VoteFaults {
     #expect(cluster[3].lastBlock == block.digest)
   }
 
-  // Red if `canPrepare` doesn't check whether the slot is prepared.
+  // Red if `canSendCommit` doesn't check whether the slot is prepared.
   @Test("F10: votes after the quorum have no effect")
   func f10LateVotesAreQuiet() throws {
     var cluster = try ManualCluster(7, faulty: [0, 1, 2, 3, 4, 5])
@@ -227,7 +228,7 @@ struct VoteFaults {
     }
   }
 
-  // Red if `decide` also requests the block.
+  // Red if `decideIfCommitted` also requests the block.
   @Test("F10, OSDI §4.4: a block that a new view proposes again is fetched once if missing")
   func f10MissingBlocksAreAskedForOnce() throws {
     var cluster = try ManualCluster(7, faulty: [0, 1, 2, 3, 4, 5])

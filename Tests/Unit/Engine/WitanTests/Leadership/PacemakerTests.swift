@@ -14,9 +14,10 @@ struct PacemakerTests {
     for _ in 0..<times {
       now = now + .seconds(1)
       for (index, span) in spans.enumerated() {
-        pacemaker.addAnswer(of: (index + 1).replicaID, sentAt: now, at: now + .milliseconds(span))
+        pacemaker.recordRoundTrip(
+          to: (index + 1).replicaID, sentAt: now, at: now + .milliseconds(span))
       }
-      pacemaker.measure(at: 0, among: members)
+      pacemaker.updateQuorumRoundTrip(at: 0, among: members)
     }
   }
 
@@ -24,7 +25,7 @@ struct PacemakerTests {
     for leader in leaders {
       pacemaker.beginView(at: now)
       if !isTimeout { pacemaker.recordProgress(at: now) }
-      pacemaker.endView(of: leader, isTimeout: isTimeout, among: members)
+      pacemaker.adjustBackoffAfterView(of: leader, isTimeout: isTimeout, among: members)
     }
   }
 
@@ -44,16 +45,16 @@ struct PacemakerTests {
     measure(spans)
     #expect(pacemaker.viewTimeout == .milliseconds(timeout))
     #expect(pacemaker.retransmission == .milliseconds(round))
-    #expect(pacemaker.turn >= pacemaker.viewTimeout + pacemaker.grant(.seconds(60)))
+    #expect(pacemaker.turn >= pacemaker.viewTimeout + pacemaker.timeoutExtension(for: .seconds(60)))
   }
 
   @Test("One slow round trip or write doesn't count, and two do")
   mutating func outliers() {
     measure([40, 40, 40, 40])
-    pacemaker.addSync(0)
+    pacemaker.recordSyncTime(0)
     for expected: UInt64 in [520, 7_400] {
       measure([800, 800, 800, 800], times: 1)
-      pacemaker.addSync(.milliseconds(100))
+      pacemaker.recordSyncTime(.milliseconds(100))
       #expect(pacemaker.viewTimeout == .milliseconds(expected))
     }
     measure([40, 40, 40, 40], times: 1)
@@ -64,9 +65,9 @@ struct PacemakerTests {
   mutating func repeatedAnswers() {
     measure([40, 40, 40, 40])
     for member: ReplicaID in [1, 2, 3, 4, 1, 2, 3, 4] {
-      pacemaker.addAnswer(of: member, sentAt: now, at: now + .seconds(9))
+      pacemaker.recordRoundTrip(to: member, sentAt: now, at: now + .seconds(9))
     }
-    pacemaker.measure(at: 0, among: members)
+    pacemaker.updateQuorumRoundTrip(at: 0, among: members)
     #expect(pacemaker.viewTimeout == .milliseconds(520))
   }
 
@@ -109,9 +110,9 @@ struct PacemakerTests {
     end([1, 2, 3], isTimeout: true)
     for leader: ReplicaID in [4, 5, 6] {
       pacemaker.beginView(at: now)
-      pacemaker.record(left: .milliseconds(left))
+      pacemaker.keepBackoffIfNearTimeout(timeLeft: .milliseconds(left))
       pacemaker.recordProgress(at: now)
-      pacemaker.endView(of: leader, isTimeout: false, among: members)
+      pacemaker.adjustBackoffAfterView(of: leader, isTimeout: false, among: members)
     }
     #expect(pacemaker.viewTimeout == .milliseconds(left == 770 ? 1_040 : 520))
   }
@@ -121,11 +122,11 @@ struct PacemakerTests {
     measure([40, 40, 40, 40])
     var spans: [UInt64] = []
     for _ in 0..<9 {
-      pacemaker.endRound(isStuck: true)
+      pacemaker.endRetransmissionRound(isStuck: true)
       spans.append(pacemaker.repetition.rawValue / 1_000)
     }
     #expect(spans == [80, 80, 80, 160, 160, 160, 160, 260, 260])
-    let wereRarer = pacemaker.recordRoundProgress()
+    let wereRarer = pacemaker.resetRetransmissionBackoff()
     #expect(wereRarer && pacemaker.repetition == .milliseconds(80))
   }
 }

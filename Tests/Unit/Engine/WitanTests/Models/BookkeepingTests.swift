@@ -22,7 +22,7 @@ struct BookkeepingTests {
         let votes = [Digest.zero, SHA256.hash([1])].map {
           network.sign(Statement(.commit, epoch: epoch, sequence: 1, digest: $0), by: culprit)
         }
-        let isNew = keeper.keep(
+        let isNew = keeper.store(
           .conflict(votes[0], votes[1]), against: network.signer(culprit).publicKey)
         #expect(isNew == latest[culprit].map { epoch > $0 } ?? true)
         latest[culprit] = max(epoch, latest[culprit] ?? 0)
@@ -48,7 +48,7 @@ struct BookkeepingTests {
       for tag in UInt64(0)..<40 {
         _ = queue.nextRequest(byteLimit: draw.integer(in: 400...1_000), at: .seconds(tag))
         switch draw.integer(in: 0...6) {
-        case 0: _ = queue.unpack()
+        case 0: _ = queue.requeueUnsentCalls()
         case 1 where !open.isEmpty:
           _ = queue.cancel(open.remove(at: draw.integer(in: 0...open.count - 1)))
         case 2:
@@ -110,7 +110,7 @@ struct BookkeepingTests {
         func count() -> Int { reading.count { $0.ticket.replica == member } }
         let expected = min(count() + 1, StateTransfer.breadth)
         let query = StateQuery(pages: [.zero], knownEpoch: 0)
-        host.engine.serve(ChunkTicket(sequence: 0, query: query, replica: member))
+        host.engine.readPagesForPeer(ChunkTicket(sequence: 0, query: query, replica: member))
         while let action = host.next() {
           if case .read(let request) = action { reading.append(request) }
         }
@@ -172,7 +172,7 @@ struct BookkeepingTests {
         let request = Request(
           number: 1, expiry: 9, operations: [change.operation], signer: network.client(),
           chain: .zero)
-        _ = table.follow(request, in: network.header(after: nil))
+        _ = table.executeDirective(request, in: network.header(after: nil))
         let found = try keys.filter {
           try table.state.value(of: SystemKey.client.bytes + $0.bytes) != nil
         }
@@ -242,12 +242,12 @@ struct BookkeepingTests {
     property { [waiting = cluster[3]] draw in
       var replica = waiting
       replica.pacemaker.rewrite = (0, 0)
-      guard let start = replica.wait()?.since else { throw Malformed.invalid("no wait") }
+      guard let start = replica.runningTimeout()?.since else { throw Malformed.invalid("no wait") }
       let began = draw.integer(in: 0...2 * start.rawValue)
       let ended = draw.integer(in: began...2 * start.rawValue)
       replica.pacemaker.rewrite = (Micros(began), Micros(ended))
       let overlap = (began..<ended).clamped(to: start.rawValue..<UInt64.max).count
-      #expect(replica.wait()?.since == start + Micros(UInt64(overlap)))
+      #expect(replica.runningTimeout()?.since == start + Micros(UInt64(overlap)))
     }
   }
 

@@ -11,7 +11,7 @@ struct EpochBoundaryTests {
 
   init() throws { network = try Network() }
 
-  /// A cluster whose first epoch ends with block 4, after `prepare` has changed it.
+  /// A cluster whose first epoch ends with block 4, after `lockAndSendCommit` has changed it.
   private func crossing(
     until last: UInt64, _ prepare: (inout ManualCluster) -> Void = { _ in }
   ) throws -> ManualCluster {
@@ -26,9 +26,10 @@ struct EpochBoundaryTests {
     var rejoining = Rejoining()
     for member in 0...2 {
       guard case .status(let status) = network.status(epoch: reported, by: member) else { return }
-      rejoining.record(status, seat: Seat(member), members: network.members)
+      rejoining.recordStatus(status, seat: Seat(member), members: network.members)
     }
-    rejoining.findLimit(stable: 8, view: 1, epoch: now, members: network.members, window: 16)
+    rejoining.boundForgottenVotes(
+      stable: 8, view: 1, epoch: now, members: network.members, window: 16)
     #expect((rejoining.limit != nil) == (reported == now))
   }
 
@@ -53,7 +54,7 @@ struct EpochBoundaryTests {
     let request = cluster.request(1)
     for address in UInt64(1)...3 { try cluster.submit(request, to: [1], over: address) }
     let senders = cluster.nodes[1].host.engine.mempool.senders(of: request.digest)
-    cluster.nodes[1].host.engine.offerAgain()
+    cluster.nodes[1].host.engine.offerAllRequestsAgain()
     #expect(senders.count == 3)
     #expect(cluster.nodes[1].host.engine.mempool.senders(of: request.digest) == senders)
   }
@@ -69,7 +70,7 @@ struct EpochBoundaryTests {
       .addFollower(4, key: network.signer(4).publicKey), by: administrator, at: 0)
     #expect(governance.followers.count == 1)
     let seated = Member(id: ReplicaID(id), key: network.signer(ReplicaID(key)).publicKey)
-    try governance.seatAtOnce(network.members.members + [seated])
+    try governance.installMembersAtOnce(network.members.members + [seated])
     #expect(governance.followers.isEmpty)
   }
 

@@ -167,7 +167,7 @@ struct LostJournalTests {
       for _ in 0..<20 {
         switch draw.integer(in: 0...5) {
         case 0:
-          memory.recordLoss()
+          memory.recordMissingJournal()
           journal = StoredJournal(ends: [], coveredVotes: votes, isRejoining: true)
           write([.rejoining(Rejoining())], isWhole: true)
         case 1 where journal.isRejoining:
@@ -175,7 +175,9 @@ struct LostJournalTests {
           write([.rejoining(nil)])
         case 2: write(journal.isRejoining ? [.rejoining(Rejoining())] : [], isWhole: true)
         case 3:
-          guard let copy = draw.pick(copies), memory.admits(copy.ends.contains) else { break }
+          guard let copy = draw.pick(copies), memory.acceptsJournal(copy.ends.contains) else {
+            break
+          }
           memory.recordStart(copy.ends.contains)
           journal = copy
           write([])
@@ -185,8 +187,12 @@ struct LostJournalTests {
           write([])
         }
         copies.append(journal)
-        #expect(memory.admits(journal.ends.contains) && memory.admits(lastVoting.ends.contains))
-        #expect(copies.allSatisfy { $0.coveredVotes == votes || !memory.admits($0.ends.contains) })
+        #expect(
+          memory.acceptsJournal(journal.ends.contains)
+            && memory.acceptsJournal(lastVoting.ends.contains))
+        #expect(
+          copies.allSatisfy { $0.coveredVotes == votes || !memory.acceptsJournal($0.ends.contains) }
+        )
       }
     }
   }

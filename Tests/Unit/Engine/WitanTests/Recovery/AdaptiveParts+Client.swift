@@ -18,7 +18,7 @@ struct ClientTimeouts: AdaptivePart {
   }
 
   private mutating func call(isProbe: Bool, repetitions: Int, span: Micros) {
-    pacing.begin()
+    pacing.resetBackoff()
     for _ in 0..<repetitions {
       now = now + send(isProbe: isProbe)
       pacing.recordTimeout(heard: 0)
@@ -40,7 +40,7 @@ struct ClientTimeouts: AdaptivePart {
 
   var abnormality: String? {
     var next = self
-    next.pacing.begin()
+    next.pacing.resetBackoff()
     let patience = next.send(isProbe: false)
     let afterLoss = next.pacing.waitAfterLoss
     let isNormal =
@@ -63,7 +63,7 @@ struct BusyBackoff: AdaptivePart {
 
   mutating func disturb(_ draw: inout Draw) {
     let request = network.request(number)
-    _ = deliveries.send(request, areRepliesDue: false, at: now)
+    _ = deliveries.recordBroadcast(request, areRepliesDue: false, at: now)
     deliveries.recordBusy(request.digest, at: ReplicaID(draw.integer(in: 0...3)), now)
     now = now + draw.span()
     _ = deliveries.takeRetries(at: now)
@@ -71,13 +71,13 @@ struct BusyBackoff: AdaptivePart {
 
   mutating func runGoodRound() {
     number += 1
-    _ = deliveries.send(network.request(number), areRepliesDue: false, at: now)
+    _ = deliveries.recordBroadcast(network.request(number), areRepliesDue: false, at: now)
   }
 
   var abnormality: String? {
     var copy = deliveries
     let request = network.request(number)
-    let skipped = copy.send(request, areRepliesDue: true, at: now)
+    let skipped = copy.recordBroadcast(request, areRepliesDue: true, at: now)
     guard skipped.isEmpty, !copy.wasRepeated else {
       return "it remembers that \(skipped) were busy"
     }
@@ -157,7 +157,7 @@ struct SharedWindow: AdaptivePart {
   private mutating func runRound(isRefused: () -> Bool) {
     let senders = (0..<16).filter { client in
       var engine = idle
-      window.prepare(&engine, of: client)
+      window.configure(&engine, of: client)
       if !engine.isHeldBack { window.update(client, with: sending) }
       return !engine.isHeldBack
     }

@@ -18,37 +18,37 @@ struct ViewTimeouts: AdaptivePart {
   private mutating func measure(roundTrip: Micros) {
     now = now + .seconds(1)
     for id in UInt32(1)...6 {
-      pacemaker.addAnswer(of: ReplicaID(id), sentAt: now, at: now + roundTrip)
+      pacemaker.recordRoundTrip(to: ReplicaID(id), sentAt: now, at: now + roundTrip)
     }
-    pacemaker.measure(at: 0, among: members)
+    pacemaker.updateQuorumRoundTrip(at: 0, among: members)
   }
 
   private mutating func runView(isTimeout: Bool, left: Micros) {
     view += 1
     pacemaker.beginView(at: now)
     if !isTimeout { pacemaker.recordProgress(at: now) }
-    pacemaker.record(left: left)
-    pacemaker.endView(of: ReplicaID(view % 7), isTimeout: isTimeout, among: members)
+    pacemaker.keepBackoffIfNearTimeout(timeLeft: left)
+    pacemaker.adjustBackoffAfterView(of: ReplicaID(view % 7), isTimeout: isTimeout, among: members)
   }
 
   mutating func disturb(_ draw: inout Draw) {
     switch draw.integer(in: 0...5) {
     case 0: measure(roundTrip: draw.span())
-    case 1: pacemaker.addSync(draw.span())
-    case 2: pacemaker.endRound(isStuck: true)
+    case 1: pacemaker.recordSyncTime(draw.span())
+    case 2: pacemaker.endRetransmissionRound(isStuck: true)
     default: runView(isTimeout: draw.chance(0.8), left: 0)
     }
   }
 
   mutating func runGoodRound() {
     measure(roundTrip: .milliseconds(40))
-    pacemaker.addSync(.milliseconds(1))
-    _ = pacemaker.recordRoundProgress()
+    pacemaker.recordSyncTime(.milliseconds(1))
+    _ = pacemaker.resetRetransmissionBackoff()
     runView(isTimeout: false, left: pacemaker.viewTimeout)
   }
 
   var abnormality: String? {
-    let found = (pacemaker.viewTimeout, pacemaker.repetition, pacemaker.widened(1))
+    let found = (pacemaker.viewTimeout, pacemaker.repetition, pacemaker.peersToAsk(normally: 1))
     // The least time-out and eight round trips with their syncs; two of those; one member.
     return found == (.milliseconds(528), .milliseconds(82), 1) ? nil : "\(found)"
   }
@@ -151,7 +151,7 @@ struct MempoolOverload: AdaptivePart {
     let senders = digests.flatMap(mempool.senders(of:))
     _ = mempool.recordProposed(digests, pace: ExecutionPace(), at: now)
     for digest in digests { mempool.remove(digest) }
-    _ = mempool.shed(afterServing: senders, at: now)
+    _ = mempool.shedLoad(afterServing: senders, at: now)
   }
 
   mutating func disturb(_ draw: inout Draw) {
@@ -189,18 +189,19 @@ struct Allowances: AdaptivePart {
 
   mutating func disturb(_ draw: inout Draw) {
     now = now + .milliseconds(draw.integer(in: 0...20))
-    _ = allowances.spend(draw.integer(in: 1...128), by: Seat(0), at: now)
+    _ = allowances.takeTokens(draw.integer(in: 1...128), by: Seat(0), at: now)
     allowances.charge(Seat(0), for: draw.chance(0.5) ? .badSignature : .unsolicited, at: now)
   }
 
   mutating func runGoodRound() {
     now = now + .milliseconds(100)
-    _ = allowances.spend(0, by: Seat(0), at: now)
+    _ = allowances.takeTokens(0, by: Seat(0), at: now)
   }
 
   var abnormality: String? {
     var copy = allowances
-    return copy.spend(PeerAllowances.capacity, by: Seat(0), at: now) ? nil : "its bucket isn't full"
+    return copy.takeTokens(PeerAllowances.capacity, by: Seat(0), at: now)
+      ? nil : "its bucket isn't full"
   }
 }
 
@@ -229,7 +230,7 @@ struct TransferTimeouts: AdaptivePart {
       throw Malformed.invalid("position")
     }
     transfer.begin(target, from: 0)
-    transfer.add(Self.pages.dropFirst().map(\.digest))
+    transfer.addMissingPages(Self.pages.dropFirst().map(\.digest))
   }
 
   private mutating func ask() -> [(query: StateQuery, peer: ReplicaID)] {
@@ -238,7 +239,7 @@ struct TransferTimeouts: AdaptivePart {
 
   private mutating func answer(_ query: StateQuery, from peer: ReplicaID) -> Bool {
     let pages = query.pages.compactMap { Self.pagesByDigest[$0] }
-    return transfer.settle(
+    return transfer.matchWithQuery(
       StateChunk(query: query.statementDigest, pages: pages), from: peer, at: now) == true
   }
 
@@ -254,7 +255,7 @@ struct TransferTimeouts: AdaptivePart {
     var chunks = 0
     while let (query, peer) = queries.popFirst() {
       guard isAnswered(peer), answer(query, from: peer) else { continue }
-      transfer.add(query.pages)
+      transfer.addMissingPages(query.pages)
       chunks += 1
       // A replica asks again as soon as a chunk has arrived.
       if chunks <= 9 { queries += ask() }

@@ -72,7 +72,7 @@ struct DamagedStateTests {
     cluster = try ManualCluster()
     cluster.delivers = { $0.kind != .checkpoint }
     try cluster.store(1...4)
-    let root = try #require(cluster[3].checkpoints.image(at: 4)).summary.applicationRoot
+    let root = try #require(cluster[3].checkpoints.ownState(at: 4)).summary.applicationRoot
     for index in [2, 3] { cluster.damage([root], of: index, with: nil) }
     try cluster.store(5...6)
     #expect(cluster.hasReportedDamage(3) && cluster.haveExecuted(6) && cluster.isConsistent)
@@ -93,7 +93,7 @@ struct DamagedStateTests {
     let page = Page([0xFF] + ManualCluster.longValue(2))
     cluster.damage([ManualCluster.page(of: 2)], of: 3, with: page)
     for _ in 0..<2 { cluster.finishJob(at: 3) }
-    #expect(cluster[3].checkpoints.image(at: 4) == cluster[0].checkpoints.image(at: 4))
+    #expect(cluster[3].checkpoints.ownState(at: 4) == cluster[0].checkpoints.ownState(at: 4))
   }
 
   // Red if a failed read counts as an absent key.

@@ -168,10 +168,10 @@ struct RejoiningTests {
     // r0 is Byzantine, and reports that nothing has happened.
     let reports = [network.status(by: 0)] + [1, 2].map { network.status(view: 5, at: 40, by: $0) }
     for case (let member, .status(let status)) in reports.enumerated() {
-      rejoining.record(status, seat: Seat(member), members: network.members)
+      rejoining.recordStatus(status, seat: Seat(member), members: network.members)
     }
     let found = ([(36, 5), (40, 4), (40, 5)] as [(SequenceNumber, View)]).map { stable, view in
-      rejoining.findLimit(
+      rejoining.boundForgottenVotes(
         stable: stable, view: view, epoch: 0, members: network.members, window: 16)
       return rejoining.limit != nil
     }

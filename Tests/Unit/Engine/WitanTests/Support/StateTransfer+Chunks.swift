@@ -14,7 +14,7 @@ extension StateTransfer {
   mutating func begin(_ target: Position?, chunks: Int, from source: ReplicaID) {
     guard let target else { return }
     begin(target, from: source)
-    add(Array(Self.digests[..<(chunks * Bounds.chunkPages)]))
+    addMissingPages(Array(Self.digests[..<(chunks * Bounds.chunkPages)]))
   }
 
   mutating func ask(_ peers: [Peer], at now: Micros, timeout: Micros) -> [(StateQuery, ReplicaID)] {
@@ -25,7 +25,8 @@ extension StateTransfer {
   @discardableResult
   mutating func answer(_ query: StateQuery, from peer: ReplicaID, at now: Micros) -> Bool {
     let pages = query.pages.compactMap { Self.pagesByDigest[$0] }
-    return settle(StateChunk(query: query.statementDigest, pages: pages), from: peer, at: now)
+    return matchWithQuery(
+      StateChunk(query: query.statementDigest, pages: pages), from: peer, at: now)
       == true
   }
 }

@@ -40,7 +40,7 @@ struct OpeningTests {
     return permutations([0, 1, 2, 3])
   }()
 
-  // Red if `receive(viewChange)` doesn't complete a waiting new-view, or known view-changes are
+  // Red if `onViewChange` doesn't complete a waiting new-view, or known view-changes are
   // ignored.
   @Test(
     "TOCS §4.5: a view opens when new-view and view-changes are complete, in any order",

@@ -37,11 +37,11 @@ struct DepositTests {
     #expect(store.admits(write))
     store.execute(BlockInput(header, requests: [Self.request(Self.withdraw, by: 1)]))
     #expect(!store.admits(write))
-    #expect(store.validate(Self.block(write)) != .valid)
+    #expect(store.validateExceptClaims(Self.block(write)) != .valid)
     #expect(store.admits(Self.request(KeyValueStore.values[[1]].operation, by: 1)))
     #expect(store.admits(Self.request(Self.write, by: 2)))
     let paying = Self.request(Self.deposit, Self.write, by: 1)
-    #expect(store.validate(Self.block(paying)) == .valid)
+    #expect(store.validateExceptClaims(Self.block(paying)) == .valid)
     store.execute(BlockInput(header, requests: [paying]))
     #expect(store.admits(write))
   }

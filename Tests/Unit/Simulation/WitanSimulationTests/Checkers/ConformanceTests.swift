@@ -19,7 +19,7 @@ struct ConformanceTests {
     "send-commit.durable": { $0.add(.act(.send(.commit($0.vote(.commit)), to: nil))) },
     "leave.after-quorum": { engine in
       var effects = engine.effects
-      engine.withReplica { $0.leave(for: 2, because: .joined, into: &effects) }
+      engine.withReplica { $0.sendViewChange(for: 2, because: .joined, into: &effects) }
       engine.effects = effects
     },
     "leave.shows-all-locks": {

@@ -61,7 +61,8 @@ struct FollowerTests {
     func admitted(
       _ direction: Feed.Direction, bytes: Int = 200, from peer: ReplicaID, by replica: inout Replica
     ) -> Int {
-      (0..<1_000).count { _ in replica.admits(direction, bytes: bytes, from: peer, at: cluster.now)
+      (0..<1_000).count { _ in
+        replica.takeTokensForFeed(direction, bytes: bytes, from: peer, at: cluster.now)
       }
     }
     let burst = 1...Int(PeerAllowances.capacity)
