@@ -226,7 +226,7 @@ class Gateway(unittest.TestCase):
             const attempts = [witan.range('releases'), { ...open, start: hidden, end: hidden.with(-1, 255) }, { ...open, end: Uint8Array.of(255) },
                               witan.range('namespaces', [7]), witan.range('log', ['00'.repeat(32)], { index: 'digest' })]
             return Promise.all(attempts.map(range => client.read(range).then(found => found.rows.length, error => error.name)))"""),
-            ["Unproved", "Unanswered", "Unanswered", "TypeError", "TypeError"])
+            ["VerificationError", "UnansweredError", "UnansweredError", "TypeError", "TypeError"])
         self.assertIn("claim", json.dumps(json.loads(post(f"{self.gateway}/schema", None)[1])))
         for path, body, status in [("/metrics", None, 404), ("/", b"", 404), ("/requests", b"junk", 400), ("/rows", b"junk", 400), ("/rows?since=x", b"", 400)]:
             self.assertEqual(post(self.gateway + path, body)[0], status, path)

@@ -51,18 +51,18 @@ struct BuiltInNetwork: NetworkOptions {
   func check(_ cluster: ClusterFolder?) throws {
     if let cluster {
       guard let application, application.rawValue != cluster.genesis.applicationName else { return }
-      throw Diagnostic(
+      throw WitanError(
         "--application \(application) differs from the one in \(cluster.path.quotedPath)",
         remedy: "leave it out, or give another folder")
     }
     let hasRollupOptions =
       validatorKeys != nil || validators ?? provers != nil || rollup != RollupSettings()
     guard application == .rollup || !hasRollupOptions else {
-      throw Diagnostic(
+      throw WitanError(
         "only a rollup has validators, provers and slots", remedy: "give --application rollup")
     }
     guard application == .ledger || term == nil else {
-      throw Diagnostic("only a ledger has a --term", remedy: "give --application ledger")
+      throw WitanError("only a ledger has a --term", remedy: "give --application ledger")
     }
   }
 
@@ -76,9 +76,9 @@ struct BuiltInNetwork: NetworkOptions {
       let keys = try (validatorKeys ?? []).map { try PublicKey(argument: $0, of: "--validators") }
       return try rollup.genesis(from: draft, owner: owner, validators: keys)
     case (.store, _?):
-      throw Diagnostic(
+      throw WitanError(
         "a store has no --owner", remedy: "leave it out, or give another --application")
-    case (_, nil): throw Diagnostic("--owner is missing", remedy: "give a key from witan keygen")
+    case (_, nil): throw WitanError("--owner is missing", remedy: "give a key from witan keygen")
     }
   }
 

@@ -32,7 +32,7 @@ struct NewCommand: Sendable {
     let template = try PackageTemplate(
       name: String(path.split(separator: "/").last ?? ""), clone: options.findClone())
     guard !witan_exists(path) else {
-      throw Diagnostic("\(path.quotedPath) exists already", remedy: "give a new folder")
+      throw WitanError("\(path.quotedPath) exists already", remedy: "give a new folder")
     }
     let files = try template.files()
     try TextFile.makeFolder(path)
@@ -59,7 +59,7 @@ struct NewCommand: Sendable {
       if TextFile.isFolder("\(folder)/Sources/Runtime/WitanProgram") { return folder }
       parts.removeLast()
     }
-    throw Diagnostic(
+    throw WitanError(
       "\(clone?.quotedPath ?? "this program") isn't in a clone of Witan",
       remedy: "give the folder of one with --witan")
   }

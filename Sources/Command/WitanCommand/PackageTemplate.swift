@@ -11,17 +11,17 @@ struct PackageTemplate {
 
   /// Names that the package's code needs for something else.
   private static let takenNames: Set = [
-    "Any", "Bool", "Codable", "Command", "Denied", "Dispatch", "Done", "Equatable", "Error",
+    "Any", "Bool", "Codable", "Command", "CommandError", "Dispatch", "Done", "Equatable", "Error",
     "Event", "Failure", "Foundation",
     "Int", "Item", "Observation", "Protocol", "PublicKey", "Sandbox", "Self", "Settings",
     "Snapshot", "String", "Swift", "Synchronization", "Table",
     "Test", "TestClient", "Testing", "Timestamp", "Transaction", "Type",
   ]
 
-  init(name: String, clone: String) throws(Diagnostic) {
+  init(name: String, clone: String) throws(WitanError) {
     guard name.count <= 32, name.wholeMatch(of: /[A-Za-z][A-Za-z0-9]*(-[A-Za-z0-9]+)*/) != nil
     else {
-      throw Diagnostic(
+      throw WitanError(
         "\(name.quoted) can't name a program",
         remedy: "give up to 32 letters, digits and hyphens, like tool-shed")
     }
@@ -32,7 +32,7 @@ struct PackageTemplate {
     guard !Self.takenNames.contains(type), !program.hasPrefix("witan"),
       !clone.lowercased().hasSuffix("/\(program)")
     else {
-      throw Diagnostic(
+      throw WitanError(
         "Swift or Witan uses the name \(type)", remedy: "give another, like my-\(program)")
     }
   }
@@ -100,8 +100,8 @@ struct PackageTemplate {
         case release(item: String)
       }
 
-      enum Denied: String, Codable, Error { case forbidden, invalid, unknown, taken }
-      typealias Failure = Denied
+      enum CommandError: String, Codable, Error { case forbidden, invalid, unknown, taken }
+      typealias Failure = CommandError
 
       enum Event: Codable { case freed(item: String) }
 
@@ -121,19 +121,19 @@ struct PackageTemplate {
       func apply(_ command: Command, in tx: inout Transaction) throws -> Done {
         switch command {
         case .add(let name):
-          guard tx.sender == owner else { throw Denied.forbidden }
-          guard (1...64).contains(name.utf8.count) else { throw Denied.invalid }
-          guard try tx[Self.items[name]] == nil else { throw Denied.taken }
+          guard tx.sender == owner else { throw CommandError.forbidden }
+          guard (1...64).contains(name.utf8.count) else { throw CommandError.invalid }
+          guard try tx[Self.items[name]] == nil else { throw CommandError.taken }
           try tx.set(Self.items[name], to: Item())
         case .reserve(let name, let days):
-          guard (1...30).contains(days) else { throw Denied.invalid }
-          guard let item = try tx[Self.items[name]] else { throw Denied.unknown }
-          guard item.holder == nil else { throw Denied.taken }
+          guard (1...30).contains(days) else { throw CommandError.invalid }
+          guard let item = try tx[Self.items[name]] else { throw CommandError.unknown }
+          guard item.holder == nil else { throw CommandError.taken }
           let until = tx.now + .days(days)
           try tx.set(Self.items[name], to: Item(holder: tx.sender, until: until))
           try tx.wake(at: until, with: name)
         case .release(let name):
-          guard try tx[Self.items[name]]?.holder == tx.sender else { throw Denied.forbidden }
+          guard try tx[Self.items[name]]?.holder == tx.sender else { throw CommandError.forbidden }
           try free(name, in: &tx)
         }
         return Done()
@@ -174,7 +174,7 @@ struct PackageTemplate {
       try state.submit(.add(item: "crane"), by: owner)
       try state.submit(.reserve(item: "crane", days: 2), by: ada)
       #expect(state[items[where: \.holder, is: ada.key]].map(\.key) == ["crane"])
-      #expect(throws: \#(type).Denied.taken) {
+      #expect(throws: \#(type).CommandError.taken) {
         try state.submit(.reserve(item: "crane", days: 1), by: bob)
       }
       try state.wait(.days(2))

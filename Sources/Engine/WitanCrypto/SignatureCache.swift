@@ -15,7 +15,7 @@ package final class SignatureCache<Statement: Hashable & Sendable>: Sendable {
 
   /// Returns the first signer whose signature `check` rejects, or nil if all are valid. Signers are
   /// numbered below `count`.
-  package func firstFault(
+  package func firstInvalidSignature(
     in signatures: some Sequence<(signer: Int, signature: Signature)>, over statement: Statement,
     among count: Int, check: (Int, Signature) -> Bool
   ) -> Int? {

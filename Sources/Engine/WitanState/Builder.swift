@@ -332,7 +332,7 @@ struct Builder {
   /// keeps the page in memory.
   func page(_ bytes: [UInt8], children: [Resident?]) throws -> Node {
     // The builder produces invalid bytes only if its input was a forged tree from a proof.
-    guard let page = Page(bytes) else { throw StateFault.missing(SHA256.hash(bytes)) }
+    guard let page = Page(bytes) else { throw StateError.missing(SHA256.hash(bytes)) }
     try output?(page)
     return Node(page: page, resident: output == nil ? Resident(page, children: children) : nil)
   }

@@ -33,7 +33,7 @@ struct Collector: Sendable {
   /// state is damaged, because the pages below the damage would look like garbage.
   mutating func step(
     latest: [Digest], kept: [Digest], budget: Int, in store: some PageStore
-  ) throws(StateFault) -> [Digest] {
+  ) throws(StateError) -> [Digest] {
     if swept == nil {
       ahead = (kept.map { ($0, false) } + latest.map { ($0, true) }).filter { $0.0 != .zero }
       marked = Set(ahead.map { Self.mark(of: $0.digest) })

@@ -23,7 +23,7 @@ extension PageSource {
   /// Calls `body` with each page under some roots. Throws if a page is missing or damaged.
   package func forEachPage(under roots: [Digest], _ body: (Page) throws -> Void) throws {
     try Page.walk(from: roots) { digest, _ in
-      guard let page = page(digest), page.digest == digest else { throw StateFault.missing(digest) }
+      guard let page = page(digest), page.digest == digest else { throw StateError.missing(digest) }
       try body(page)
       return page
     }

@@ -116,7 +116,7 @@ struct Stack {
     }
     guard let stack = try reader.stack(of: half, under: root) else { return }
     try stack.page.forEachEntry { index, key, payload, isLink in
-      guard isLink, key.count == Self.keySize else { throw StateFault.missing(stack.page.digest) }
+      guard isLink, key.count == Self.keySize else { throw StateError.missing(stack.page.digest) }
       // Reads a number from the entry's key. The number is capped, so that sums of forged numbers
       // from a proof can't overflow.
       func number(at offset: Int) -> Int {
@@ -137,7 +137,7 @@ struct Stack {
       // Refuse a page that occurs twice. A forged tree could otherwise lead to the same pages
       // practically without end.
       guard visited.insert(node.page.digest).inserted else {
-        throw StateFault.missing(node.page.digest)
+        throw StateError.missing(node.page.digest)
       }
       return try node.page.links.enumerated().reduce(0) { sum, entry in
         guard entry.element.height > 0, let child = try reader.child(entry.offset, of: node) else {

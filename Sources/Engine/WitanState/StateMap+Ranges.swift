@@ -22,7 +22,7 @@ extension StateMap {
       layers = map.layers.reversed().filter { !$0.isEmpty }.map { ($0, nil) }
     }
 
-    public mutating func next() throws(StateFault) -> (key: [UInt8], value: [UInt8])? {
+    public mutating func next() throws(StateError) -> (key: [UInt8], value: [UInt8])? {
       guard let (key, changed) = try advance() else { return nil }
       if let changed { return (key, changed) }
       guard let (leaf, index) = hashed?.entry else { return nil }
@@ -30,11 +30,11 @@ extension StateMap {
     }
 
     /// Like ``next()``, without reading the value.
-    public mutating func nextKey() throws(StateFault) -> [UInt8]? { try advance()?.key }
+    public mutating func nextKey() throws(StateError) -> [UInt8]? { try advance()?.key }
 
     /// Moves to the next key that has an entry. `changed` is its value if that comes from an
     /// unhashed change, and nil if the value has to be read from a page.
-    private mutating func advance() throws(StateFault) -> (key: [UInt8], changed: [UInt8]?)? {
+    private mutating func advance() throws(StateError) -> (key: [UInt8], changed: [UInt8]?)? {
       var skipped: (first: [UInt8], last: [UInt8], count: Int)?
       defer {
         if let (first, last, count) = skipped, count >= Gaps.leastSteps {

@@ -30,11 +30,11 @@ public struct StateMap: Sendable {
     var digest = Digest.zero
     var resident: Resident?
 
-    func read(with reader: PageReader) throws(StateFault) -> Node? {
+    func read(with reader: PageReader) throws(StateError) -> Node? {
       digest == .zero ? nil : try reader.read(digest, resident: resident)
     }
 
-    func cursor(over range: KeyRange, with reader: PageReader) throws(StateFault) -> TreeCursor {
+    func cursor(over range: KeyRange, with reader: PageReader) throws(StateError) -> TreeCursor {
       var tops: [Node] = []
       if let top = try read(with: reader) { tops = try reader.trees(for: range, under: top) }
       return try TreeCursor(range, under: tops, reading: reader)
@@ -66,20 +66,20 @@ public struct StateMap: Sendable {
 
   // MARK: Reading and writing
 
-  public func value(of key: [UInt8]) throws(StateFault) -> [UInt8]? {
-    try key.withUnsafeBufferPointer { (key) throws(StateFault) in
+  public func value(of key: [UInt8]) throws(StateError) -> [UInt8]? {
+    try key.withUnsafeBufferPointer { (key) throws(StateError) in
       try value(of: UnsafeRawBufferPointer(key))
     }
   }
 
-  private func value(of key: UnsafeRawBufferPointer) throws(StateFault) -> [UInt8]? {
+  private func value(of key: UnsafeRawBufferPointer) throws(StateError) -> [UInt8]? {
     if let changed = changes.value(of: key) { return changed }
     for index in frozen.indices.reversed() {
       if let changed = frozen[index].changes.value(of: key) { return changed }
     }
     guard let root = try base.read(with: reader) else { return nil }
     let filter = KeyFilter(for: key)
-    func value(under top: consuming Node) throws(StateFault) -> [UInt8]? {
+    func value(under top: consuming Node) throws(StateError) -> [UInt8]? {
       guard let (index, leaf) = try reader.find(key, filter, under: top) else { return nil }
       return try reader.value(index, of: leaf)
     }
@@ -97,7 +97,7 @@ public struct StateMap: Sendable {
 
   /// Sets a value, or deletes it if it is nil. Reads nothing, and throws only if a limit is
   /// exceeded.
-  public mutating func set(_ key: [UInt8], to value: [UInt8]?) throws(StateFault) {
+  public mutating func set(_ key: [UInt8], to value: [UInt8]?) throws(StateError) {
     guard key.count <= Self.keyLimit else { throw .keyTooLong(key.count) }
     if let value, value.count > Self.valueLimit { throw .valueTooLong(value.count) }
     checksum &+= Self.mix(value ?? [], into: Self.mix(key, into: 0))
@@ -112,8 +112,8 @@ public struct StateMap: Sendable {
   }
 
   /// Makes all changes, or none if one exceeds a limit.
-  public mutating func apply(_ changes: [Change]) throws(StateFault) {
-    try transaction { (state) throws(StateFault) in
+  public mutating func apply(_ changes: [Change]) throws(StateError) {
+    try transaction { (state) throws(StateError) in
       for change in changes { try state.set(change.key, to: change.value) }
     }
   }
@@ -145,7 +145,7 @@ public struct StateMap: Sendable {
   /// The digest of all entries; zero if there are none. Hashes the changes since the last
   /// ``commit()``.
   public var root: Digest {
-    get throws(StateFault) { try hashed().base.digest }
+    get throws(StateError) { try hashed().base.digest }
   }
 
   /// The root that the entries have as a single tree. It is equal for equal entries, whatever their
@@ -160,19 +160,19 @@ public struct StateMap: Sendable {
 
   /// Hashes the changes, and keeps the new pages in memory. Does nothing in a transaction, or in
   /// the state of a hosted application: the host hashes it at checkpoints.
-  public mutating func commit() throws(StateFault) {
+  public mutating func commit() throws(StateError) {
     if !reader.isHosted, !changes.isInTransaction { self = try hashed() }
   }
 
   /// A copy of the map with all changes hashed into pages in memory. With a `deltaThreshold`, the
   /// latest changes are treated as those of a checkpoint, and may be stored as a delta (a separate
   /// tree: see `Stack`), just as a host would store them.
-  package func hashed(deltaThreshold: Int? = nil) throws(StateFault) -> StateMap {
+  package func hashed(deltaThreshold: Int? = nil) throws(StateError) -> StateMap {
     var map = StateMap(root: .zero, reader)
     do {
       map.base = try root(builtBy: Builder(reading: reader), deltaThreshold: deltaThreshold)
     } catch {
-      throw error as? StateFault ?? .storeLost
+      throw error as? StateError ?? .storeLost
     }
     return map
   }
@@ -197,7 +197,7 @@ public struct StateMap: Sendable {
     var map = try hashed()
     map.reader = PageReader(reader.source, isLogging: true)
     let result = try body(map)
-    guard map.reader.failures == 0 else { throw StateFault.missing(map.base.digest) }
+    guard map.reader.failures == 0 else { throw StateError.missing(map.base.digest) }
     return (result, StateProof(map.reader.logged))
   }
 

@@ -26,7 +26,7 @@ private struct SingleTreeCursor: Sendable {
 
   /// Creates a cursor at the first entry of the range. It descends to the position just before the
   /// range, in the direction of travel, and advances once from there.
-  init(_ range: KeyRange, under top: Node, reading reader: PageReader) throws(StateFault) {
+  init(_ range: KeyRange, under top: Node, reading reader: PageReader) throws(StateError) {
     self.range = range
     self.reader = reader
     path.reserveCapacity(6)
@@ -46,7 +46,7 @@ private struct SingleTreeCursor: Sendable {
     try advance()
   }
 
-  mutating func advance() throws(StateFault) {
+  mutating func advance() throws(StateError) {
     let depth = path.count - 1
     if hasEntry, !range.isDescending, path[depth].index + 1 < path[depth].node.page.count {
       path[depth].index += 1
@@ -90,7 +90,7 @@ struct TreeCursor: Sendable {
   /// The indices of the cursors that are at the present key.
   private var present: [Int] = []
 
-  init(_ range: KeyRange, under tops: [Node], reading reader: PageReader) throws(StateFault) {
+  init(_ range: KeyRange, under tops: [Node], reading reader: PageReader) throws(StateError) {
     self.range = range
     for top in tops { cursors.append(try SingleTreeCursor(range, under: top, reading: reader)) }
     findNextKey()
@@ -100,7 +100,7 @@ struct TreeCursor: Sendable {
   var key: [UInt8]? { present.first.map { cursors[$0].key } }
   var entry: (node: Node, index: Int)? { present.first.flatMap { cursors[$0].path.last } }
 
-  mutating func advance() throws(StateFault) {
+  mutating func advance() throws(StateError) {
     for index in present { try cursors[index].advance() }
     findNextKey()
   }
@@ -116,7 +116,7 @@ struct TreeCursor: Sendable {
 
   /// Appends the present entry to `list`, advances the cursor, and returns the entry's weight
   /// (roughly its size in a leaf).
-  mutating func moveEntry(to list: inout EditList) throws(StateFault) -> Int {
+  mutating func moveEntry(to list: inout EditList) throws(StateError) -> Int {
     guard let (leaf, index) = entry else { return 0 }
     let kind: EditList.Kind =
       leaf.page.isLink(at: index) ? .link(leaf.resident?.child(index)) : .value

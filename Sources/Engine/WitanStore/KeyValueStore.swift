@@ -52,7 +52,7 @@ extension KeyValueStore.Command: CodableAsBytes {
     }
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     switch try reader.readUInt8() {
     case let tag where tag < 2:
       let key = try reader.readBytes("key", limit: .max)

@@ -11,7 +11,7 @@ import Witan
 /// ```
 ///
 /// Use one client from any number of tasks: their calls share requests. Calls throw the
-/// application's own error, `Aborted`, or `ClientFailure`. `Documentation/Build/Clients.md`
+/// application's own error, `AbortError`, or `ClientError`. `Documentation/Build/Clients.md`
 /// explains order, time-outs and cancellation.
 public final class ApplicationClient<App: ReplicatedApplication>: Sendable {
   /// The number of clients whose calls a node has room for on one connection.
@@ -115,12 +115,12 @@ public final class ApplicationClient<App: ReplicatedApplication>: Sendable {
     keepFoundationConformances()
     try shared.keys.withLock { keys in
       guard keys.count < Self.sharingLimit else {
-        throw Diagnostic(
+        throw WitanError(
           "\(keys.count) clients share these connections already",
           remedy: "create a client with connections of its own")
       }
       guard keys.insert(key.signer.publicKey).inserted else {
-        throw Diagnostic("another client uses the same key", remedy: "give each client its own")
+        throw WitanError("another client uses the same key", remedy: "give each client its own")
       }
     }
     self.shared = shared
@@ -179,7 +179,7 @@ public final class ApplicationClient<App: ReplicatedApplication>: Sendable {
   public func submit(atomically commands: [App.Command]) async throws -> Executed<[App.Reply]> {
     let outcome = try await perform(.submit(commands))
     let replies: [App.Reply] = try outcome.values(or: App.Failure.self)
-    guard replies.count == commands.count else { throw ClientFailure.unknown }
+    guard replies.count == commands.count else { throw ClientError.unknown }
     return Executed(reply: replies, block: outcome.block)
   }
 
@@ -191,7 +191,7 @@ public final class ApplicationClient<App: ReplicatedApplication>: Sendable {
     _ command: App.Command
   ) async throws -> (reply: App.Reply, receipt: Receipt) {
     let outcome = try await perform(.submit([command], withReceipt: true))
-    guard let receipt = outcome.receipt else { throw ClientFailure.unknown }
+    guard let receipt = outcome.receipt else { throw ClientError.unknown }
     return (try outcome.value(or: App.Failure.self), receipt)
   }
 
@@ -210,14 +210,14 @@ public final class ApplicationClient<App: ReplicatedApplication>: Sendable {
       switch try await perform(.read(row)).results.first {
       case .success(let bytes): value = bytes.isEmpty ? nil : bytes
       case .aborted(let error): throw error
-      default: throw ClientFailure.unanswered(.declined)
+      default: throw ClientError.unanswered(.declined)
       }
     } else {
       let outcome = try await perform(.read(row.range, limit: 1, provedAfter: block))
       value = (try outcome.value(or: Never.self) as RowList).values.first
     }
     do { return try value.map { try CBOR.decode(from: $0) } } catch {
-      throw Aborted.unreadable(table: row.range.table)
+      throw AbortError.unreadable(table: row.range.table)
     }
   }
 
@@ -261,14 +261,14 @@ public final class ApplicationClient<App: ReplicatedApplication>: Sendable {
 
   package func prove(_ range: RowRange, limit: Int) async throws -> RowProof {
     guard range.isPublic else {
-      throw Diagnostic(
+      throw WitanError(
         "\(range.table.quoted) is private, and a proof would reveal adjacent rows",
         remedy:
           "keep a salted hash of each row in a public table, and prove that; making the table itself public would disclose all its rows"
       )
     }
     guard !range.isEmpty else {
-      throw Diagnostic("the range ends before it begins", remedy: "check its bounds and its cursor")
+      throw WitanError("the range ends before it begins", remedy: "check its bounds and its cursor")
     }
     var latest = try await perform(.read(range, limit: 1)).block
     // The first state has no certificate.
@@ -277,7 +277,7 @@ public final class ApplicationClient<App: ReplicatedApplication>: Sendable {
     }
     let outcome = try await perform(.read(range, limit: limit, provedAfter: latest))
     if case .aborted(let error)? = outcome.results.first { throw error }
-    guard let proof = outcome.proof else { throw ClientFailure.unanswered(.unprovable) }
+    guard let proof = outcome.proof else { throw ClientError.unanswered(.unprovable) }
     return proof
   }
 
@@ -288,7 +288,7 @@ public final class ApplicationClient<App: ReplicatedApplication>: Sendable {
     EventFeed(after: cursor) { [self] cursor in
       do {
         return try await perform(.events(after: cursor)).value(or: Never.self) as EventBatch
-      } catch ClientFailure.unanswered {
+      } catch ClientError.unanswered {
         return nil
       }
     }

@@ -11,7 +11,7 @@ final class ClientConnector {
     /// Frames to or from this node may have been lost.
     case lost(ReplicaID)
     /// No call can succeed over this route.
-    case failed(ClientFailure.Objection)
+    case failed(ClientError.Objection)
   }
 
   /// A frame for some members.
@@ -50,7 +50,7 @@ final class ClientConnector {
   init(
     _ route: ClientRoute, among members: Membership, chain: Digest, on loop: EventLoop,
     log: @escaping LogFunction
-  ) throws(Diagnostic) {
+  ) throws(WitanError) {
     self.route = route
     self.members = members
     self.chain = chain
@@ -62,7 +62,7 @@ final class ClientConnector {
       try TLSContext(chain: chain, secret: nil), connections, on: loop)
     guard case .through(let nodes, let signer, _) = route else { return }
     guard !nodes.isEmpty else {
-      throw Diagnostic("there is no node to call through", remedy: "give a member's address")
+      throw WitanError("there is no node to call through", remedy: "give a member's address")
     }
     choice = NodeChoice(nodes.keys.sorted())
     replicas.keepsToConfigured = true
@@ -200,7 +200,7 @@ final class ClientConnector {
         || members.quorum.includesCorrect(members.power(of: foreign))
     else { return }
     foreign = []
-    log(.error, "\(ClientFailure.Objection.otherNetwork)")
+    log(.error, "\(ClientError.Objection.otherNetwork)")
     handle(.failed(.otherNetwork))
   }
 }

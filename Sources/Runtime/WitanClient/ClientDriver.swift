@@ -40,7 +40,7 @@ final class ClientDriver: @unchecked Sendable {
       arrivals.append((event, caller))
       return arrivals.count
     }
-    if count == nil { caller?.resume(returning: .failure(ClientFailure.notSent(.abandoned))) }
+    if count == nil { caller?.resume(returning: .failure(ClientError.notSent(.abandoned))) }
     return count == 1
   }
 
@@ -112,7 +112,7 @@ final class ClientDriver: @unchecked Sendable {
   }
 
   /// A command that was signed earlier may have run already, so it stays unknown.
-  func endCalls(because objection: ClientFailure.Objection) {
+  func endCalls(because objection: ClientError.Objection) {
     for tag in engine.tags.reversed() { engine.handle(.cancel(tag: tag), at: SystemClock.now) }
     while let action = engine.next() {
       switch action {
@@ -137,7 +137,7 @@ final class ClientDriver: @unchecked Sendable {
       link.share(engine.session.light)
     case .congested(let refusal):
       link.log(refusal == .busy ? .notice : .warning, "a request has to wait: \(refusal)")
-    case .ignored(let replica, let fault): link.log(.debug, "ignored \(replica): \(fault)")
+    case .ignored(let replica, let error): link.log(.debug, "ignored \(replica): \(error)")
     }
   }
 

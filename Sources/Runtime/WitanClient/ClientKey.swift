@@ -24,7 +24,7 @@ struct ClientKey: Sendable {
         guard let signature = Signature(bytes: try sign(message)),
           message.withUnsafeBytes({ SignatureScheme.ed25519.verifies(signature, of: $0, by: key) })
         else {
-          throw Diagnostic(
+          throw WitanError(
             "the closure's signature isn't valid for the key \(key)",
             remedy: "return the 64 bytes of an Ed25519 signature of the unchanged message")
         }

@@ -31,7 +31,7 @@ final class ClientLink: @unchecked Sendable {
   init(
     from light: LightClient, among members: Membership, over route: ClientRoute,
     log: @escaping LogFunction
-  ) throws(Diagnostic) {
+  ) throws(WitanError) {
     self.members = members
     self.light = light
     self.log = log

@@ -3,7 +3,7 @@ import Witan
 /// An application's certified events, in order and each once.
 ///
 /// It waits through outages, and fetches only as fast as it is read. It ends by throwing:
-/// `CancellationError`, or `Aborted.eventsLost` if the next events are no longer kept.
+/// `CancellationError`, or `AbortError.eventsLost` if the next events are no longer kept.
 public struct EventFeed<Event: Codable & Sendable>: AsyncSequence, AsyncIteratorProtocol, Sendable {
   private var cursor: EventCursor
   private var fetched: ArraySlice<Emitted<Event>> = []

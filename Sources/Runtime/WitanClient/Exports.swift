@@ -4,12 +4,12 @@
 @_exported import WitanSystem
 
 // The types that an application and its clients need. `import Witan` gives the rest.
-@_exported import enum Witan.Aborted
+@_exported import enum Witan.AbortError
 @_exported import enum Witan.Access
 @_exported import struct Witan.ApplicationSettings
 @_exported import enum Witan.Approval
 @_exported import enum Witan.CBOR
-@_exported import enum Witan.ClientFailure
+@_exported import enum Witan.ClientError
 @_exported import struct Witan.ClientSettings
 @_exported import struct Witan.Deployment
 @_exported import struct Witan.Done
@@ -38,4 +38,4 @@
 @_exported import struct Witan.TrustedCheckpoint
 @_exported import enum WitanCrypto.Ed25519
 @_exported import struct WitanCrypto.PublicKey
-@_exported import struct WitanText.Diagnostic
+@_exported import struct WitanText.WitanError

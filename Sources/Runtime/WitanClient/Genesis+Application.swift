@@ -24,9 +24,9 @@ extension Genesis {
   }
 
   /// Throws an error for an operator unless the network runs the application with this name.
-  package func require(application name: String) throws(Diagnostic) {
+  package func require(application name: String) throws(WitanError) {
     do { try expect(application: name) } catch {
-      throw Diagnostic("\(error)", remedy: "use the network's own program, or another genesis")
+      throw WitanError("\(error)", remedy: "use the network's own program, or another genesis")
     }
   }
 }

@@ -42,10 +42,10 @@ public struct EventCatalogue: Sendable {
   package var names: [String] { layouts.compactMap { $0?.name } }
 
   /// The kind of this name, in any case.
-  package func kind(named text: String) throws(Diagnostic) -> EventKind {
+  package func kind(named text: String) throws(WitanError) -> EventKind {
     guard let kind = kinds.first(where: { self[$0].name == text.uppercased() }) else {
       let guess = Suggestion.nearest(to: String(text.prefix(64)), among: names)
-      throw Diagnostic("isn't a kind of event", remedy: "did you mean \(guess ?? "EXECUTED")?")
+      throw WitanError("isn't a kind of event", remedy: "did you mean \(guess ?? "EXECUTED")?")
     }
     return kind
   }

@@ -8,11 +8,11 @@ extension Micros {
   package var inSeconds: Double { Double(rawValue) / 1e6 }
   package var inMillis: Double { Double(rawValue) / 1e3 }
 
-  package static func parse(_ text: some StringProtocol) throws(Diagnostic) -> Micros {
+  package static func parse(_ text: some StringProtocol) throws(WitanError) -> Micros {
     let span = Micros(
       try UnitTable.durations.value(of: text, kind: "duration", example: "20ms"))
     guard span <= longestGiven else {
-      throw Diagnostic("is too long", remedy: "give at most \(longestGiven)")
+      throw WitanError("is too long", remedy: "give at most \(longestGiven)")
     }
     return span
   }
@@ -24,10 +24,10 @@ extension ValueKind where Value == Micros {
   ) -> ValueKind {
     ValueKind(
       placeholder: "TIME",
-      parse: { (text) throws(Diagnostic) in
+      parse: { (text) throws(WitanError) in
         let value = try Micros.parse(text)
         guard range.contains(value) else {
-          throw Diagnostic(
+          throw WitanError(
             "is out of range",
             remedy: "give a duration from \(range.lowerBound) to \(range.upperBound)")
         }

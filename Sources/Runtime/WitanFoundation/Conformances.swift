@@ -98,7 +98,7 @@ extension Decimal: StoredAsScalar, OrderedKey, BuiltInKey {
     // Foundation refuses an exponent above 127, although it can hold such a number with more digits.
     let scale = exponent < 0 ? "e\(exponent)" : String(repeating: "0", count: exponent)
     guard let number = Decimal(stored: "\(kind == .negative ? "-" : "")\(magnitude.second)\(scale)")
-    else { throw Malformed.invalid("key") }
+    else { throw FormatError.invalid("key") }
     self = number
   }
 }
@@ -223,22 +223,22 @@ extension DescribedError {
   public var errorDescription: String? { "\(self)" }
 }
 
-extension Aborted: DescribedError {}
-extension CertificateFault: DescribedError {}
-extension ClientFailure: DescribedError {}
-extension Deployment.InvalidRevision: DescribedError {}
-extension Diagnostic: DescribedError {}
-extension EvidenceFault: DescribedError {}
-extension Witan.Host.Failure: DescribedError {}
-extension ImpossibleGenesis: DescribedError {}
-extension ImpossibleMembership: DescribedError {}
-extension InvalidBlock: DescribedError {}
-extension JSON.Malformed: DescribedError {}
-extension LightClient.Fault: DescribedError {}
-extension Malformed: DescribedError {}
-extension Outdated: DescribedError {}
+extension AbortError: DescribedError {}
+extension CertificateError: DescribedError {}
+extension ClientError: DescribedError {}
+extension Deployment.RevisionError: DescribedError {}
+extension WitanError: DescribedError {}
+extension EvidenceError: DescribedError {}
+extension Witan.Host.StartError: DescribedError {}
+extension GenesisError: DescribedError {}
+extension MembershipError: DescribedError {}
+extension InvalidBlockError: DescribedError {}
+extension JSON.SyntaxError: DescribedError {}
+extension LightClient.VerificationError: DescribedError {}
+extension FormatError: DescribedError {}
+extension OutdatedProgramError: DescribedError {}
 extension Refusal: DescribedError {}
-extension Rejection: DescribedError {}
-extension StateFault: DescribedError {}
-extension Succession.Failure: DescribedError {}
-extension Unproved: DescribedError {}
+extension MessageError: DescribedError {}
+extension StateError: DescribedError {}
+extension Succession.SourceError: DescribedError {}
+extension MerkleProofError: DescribedError {}

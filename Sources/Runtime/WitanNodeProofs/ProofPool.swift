@@ -56,11 +56,11 @@ public final class ProofPool: Adjudicator {
   }
 
   /// The reason why a trivial claim isn't proved, or nil. Blocks until it is judged.
-  public func findFault() -> String? {
+  public func findProblem() -> String? {
     ProofWorker.trial.flatMap { rulings(on: [$0])[0].outcome.reason }
   }
 
-  /// The version of Z3 that judges this pool's claims. Blocks like ``findFault()``.
+  /// The version of Z3 that judges this pool's claims. Blocks like ``findProblem()``.
   package func findVersion() -> SolverVersion {
     ProofWorker.trial.map { measuredRulings(on: [$0])[0].solver } ?? .loaded
   }

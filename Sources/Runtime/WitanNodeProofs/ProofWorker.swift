@@ -59,7 +59,7 @@ enum ProofWorker {
     guard needed.isEmpty || witan_solver_library().map({ String(cString: $0) }) == needed else {
       return "\(needed) can't be loaded as Z3"
     }
-    return SolverSelfTest.findFault()
+    return SolverSelfTest.findProblem()
   }
 
   private static func answer(on socket: Int32, unless mismatch: String?) -> Never {

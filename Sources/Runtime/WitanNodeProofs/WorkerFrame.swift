@@ -19,7 +19,7 @@ struct WorkerQuestion: Canonical, Sendable {
     writer.write(claim)
   }
 
-  init(from reader: inout ByteReader) throws(Malformed) {
+  init(from reader: inout ByteReader) throws(FormatError) {
     isShort = try reader.readFlag("flag of a short attempt")
     claim = try Claim(from: &reader)
   }
@@ -48,7 +48,7 @@ enum WorkerCommand: Canonical, Sendable {
     }
   }
 
-  init(from reader: inout ByteReader) throws(Malformed) {
+  init(from reader: inout ByteReader) throws(FormatError) {
     switch try reader.readUInt8() {
     case 0: self = .answer(try WorkerQuestion(from: &reader))
     case 1: self = .prepare
@@ -63,12 +63,12 @@ enum WorkerFrame {
   /// More than any claim or ruling needs.
   static let limit = 1 << 20
 
-  enum Failure: Error {
+  enum WorkerError: Error {
     case closed
     case timedOut
   }
 
-  static func send(_ value: some Canonical, to socket: Int32) throws(Failure) {
+  static func send(_ value: some Canonical, to socket: Int32) throws(WorkerError) {
     var writer = ByteWriter()
     writer.write(bytes: value.encoded)
     let bytes = writer.bytes
@@ -83,7 +83,7 @@ enum WorkerFrame {
   /// Receives a value's bytes. Calls `isWorthWaiting` after each ten seconds of silence.
   static func receive(
     from socket: Int32, while isWorthWaiting: (() -> Bool)? = nil
-  ) throws(Failure) -> [UInt8] {
+  ) throws(WorkerError) -> [UInt8] {
     let head = try read(4, from: socket, while: isWorthWaiting)
     let count = head.enumerated().reduce(0) { $0 | Int($1.element) << (8 * $1.offset) }
     guard count <= limit else { throw .closed }
@@ -92,9 +92,9 @@ enum WorkerFrame {
 
   private static func read(
     _ count: Int, from socket: Int32, while isWorthWaiting: (() -> Bool)?
-  ) throws(Failure) -> [UInt8] {
+  ) throws(WorkerError) -> [UInt8] {
     var bytes = [UInt8](repeating: 0, count: count)
-    let received = try transfer(count) { (offset) throws(Failure) in
+    let received = try transfer(count) { (offset) throws(WorkerError) in
       while let isWorthWaiting, case let ready = witan_await_input(socket, 10_000), ready <= 0 {
         guard ready < 0 || isWorthWaiting() else { throw .timedOut }
       }

@@ -55,7 +55,7 @@ struct WorkerProcess: ~Copyable {
     // that itself; this is for one that hangs, or never gets as far.
     var used = SystemClock.processorTime(of: id)
     let limit = used + question.claim.timeLimit + .seconds(10)
-    do throws(WorkerFrame.Failure) {
+    do throws(WorkerFrame.WorkerError) {
       try WorkerFrame.send(WorkerCommand.answer(question), to: socket)
       let bytes = try WorkerFrame.receive(from: socket) { [id] in
         let before = exchange(&used, with: SystemClock.processorTime(of: id))

@@ -8,13 +8,14 @@ final class WorkerSolver: NodeSolver {
   private let pool: ProofPool
 
   /// Throws if the configuration names a library that fails the self-test.
-  init(for configuration: NodeConfiguration) throws(Diagnostic) {
+  init(for configuration: NodeConfiguration) throws(WitanError) {
     pool = ProofPool(
       .workers(library: configuration.solverLibrary, isTested: true),
       lanes: max(SolverJob.fewestWorkers, witan_processors()))
-    if let library = configuration.solverLibrary, let fault = pool.findFault() {
-      throw Diagnostic(
-        "a trial claim fails: \(fault)", remedy: "give the absolute path of a libz3.so", in: library
+    if let library = configuration.solverLibrary, let problem = pool.findProblem() {
+      throw WitanError(
+        "a trial claim fails: \(problem)", remedy: "give the absolute path of a libz3.so",
+        in: library
       )
     }
     let version = configuration.solverLibrary == nil ? .loaded : pool.findVersion()
@@ -37,7 +38,7 @@ final class WorkerSolver: NodeSolver {
 extension Claim: JudgedByWorkers {
   package static func makeSolver(
     for configuration: NodeConfiguration
-  ) throws(Diagnostic) -> any NodeSolver {
+  ) throws(WitanError) -> any NodeSolver {
     try WorkerSolver(for: configuration)
   }
 }

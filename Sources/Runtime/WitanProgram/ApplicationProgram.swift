@@ -57,7 +57,7 @@ private struct OwnedNetwork<App: ApplicationProgram>: NetworkOptions, NodeApplic
 
   static func application(of genesis: Genesis) throws -> App {
     guard let owner = PublicKey(bytes: genesis.applicationData) else {
-      throw Diagnostic("the genesis names no owner", remedy: "create it with witan network create")
+      throw WitanError("the genesis names no owner", remedy: "create it with witan network create")
     }
     return App(owner: owner)
   }
@@ -69,7 +69,7 @@ private struct OwnedNetwork<App: ApplicationProgram>: NetworkOptions, NodeApplic
   func genesis(from draft: GenesisDraft) throws -> Genesis {
     let given = try owner.map { try PublicKey(argument: $0, of: "--owner") }
     guard let key = given ?? draft.administrators.first else {
-      throw Diagnostic("--owner is missing", remedy: "give a key from witan keygen")
+      throw WitanError("--owner is missing", remedy: "give a key from witan keygen")
     }
     return try draft.genesis(of: Self.self, data: key.bytes) { _ in App(owner: key) }
   }

@@ -10,7 +10,7 @@ import WitanText
 /// ```
 ///
 /// It gets help, and the options with which `client` names a network and a key. Its result is
-/// printed as JSON, unless it is `Done`. Throw a `Diagnostic` for a wrong argument.
+/// printed as JSON, unless it is `Done`. Throw a `WitanError` for a wrong argument.
 public struct ProgramCommand<App: ReplicatedApplication>: Sendable {
   private let name: String
   private let summary: String
@@ -51,8 +51,8 @@ public struct ProgramCommand<App: ReplicatedApplication>: Sendable {
       } catch let failure as App.Failure {
         output.show(json: ["refused": try JSON(encoding: failure)])
         return .bad
-      } catch let error where !(error is Diagnostic) {
-        throw Diagnostic.environment("\(error)", remedy: "the command has stopped there")
+      } catch let error where !(error is WitanError) {
+        throw WitanError.environment("\(error)", remedy: "the command has stopped there")
       }
     }
   }

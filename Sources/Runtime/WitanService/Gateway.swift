@@ -103,10 +103,10 @@ public final class Gateway<App: ReplicatedApplication>: Sendable {
         {
           return .bytes(proof.encoded)
         }
-      } catch Aborted.forbidden {
+      } catch AbortError.forbidden {
         return .text(
           "the network serves only permitted clients, which must ask the members", status: 403)
-      } catch Aborted.malformed {
+      } catch AbortError.malformed {
         return .text(
           "the body must be a question about rows of a public table, in CBOR", status: 400)
       }
@@ -145,9 +145,9 @@ public final class Gateway<App: ReplicatedApplication>: Sendable {
 
 extension HTTPRequest {
   /// A parameter of the URL, or zero without it.
-  fileprivate func number(_ name: String) throws(HTTPResponse) -> UInt64 {
+  fileprivate func number(_ name: String) throws(HTTPError) -> UInt64 {
     guard let number = UInt64(query[name] ?? "0") else {
-      throw .text("\(name) must be a whole number", status: 400)
+      throw HTTPError(.text("\(name) must be a whole number", status: 400))
     }
     return number
   }

@@ -94,7 +94,7 @@ package final class Service: Sendable {
   }
 
   /// Serves until the server is released.
-  package func start() throws(Diagnostic) -> HTTPServer {
+  package func start() throws(WitanError) -> HTTPServer {
     if offer.door != nil {
       let pool = try WorkerPool(named: "witan-http", threads: 2)
       strangers.withLock { $0 = pool }
@@ -135,13 +135,15 @@ package final class Service: Sendable {
   }
 
   /// Looks at a request before its body is read. Returns the most bytes that the body may have.
-  func admit(_ request: HTTPRequest) throws(HTTPResponse) -> Int {
+  func admit(_ request: HTTPRequest) throws(HTTPError) -> Int {
     // A hostile page can make its own name resolve to this machine.
     if !offer.isPublic, let host = request.host, !isKnown(host) {
-      throw .text("unknown host; open the service by its address, or add --http-hosts", status: 403)
+      throw HTTPError(
+        .text("unknown host; open the service by its address, or add --http-hosts", status: 403))
     }
     if !offer.isPublic, isForeign(request) {
-      throw .text("pages of other sites can't call this service; see --cors", status: 403)
+      throw HTTPError(
+        .text("pages of other sites can't call this service; see --cors", status: 403))
     }
     let route = route(of: request)
     let limit = route?.bodyLimit() ?? (offer.isPublic ? 0 : rpc(for: request).bodyLimit)
@@ -151,20 +153,24 @@ package final class Service: Sendable {
       route?.cost == .low || request.doorUser != nil && route == nil
         || spend((route?.cost ?? .low).rawValue + size / Self.bytesPerPoint, of: request)
     else {
-      throw shared(.text("too many requests", status: 429).with("Retry-After", "1"), request)
+      throw HTTPError(
+        shared(.text("too many requests", status: 429).with("Retry-After", "1"), request))
     }
     if let route, route.needsToken, let objection = objection(to: request) {
-      throw shared(.text(objection, status: 401).with("WWW-Authenticate", "Bearer"), request)
+      throw HTTPError(
+        shared(.text(objection, status: 401).with("WWW-Authenticate", "Bearer"), request))
     }
     // A wrong token must not look like a body that is too large, or like a node without a door.
     if offer.door != nil, request.authorization != nil, isStranger(request),
       request.length > limit || request.path == "/openrpc.json"
     {
-      throw shared(
-        .text("the token is wrong", status: 401).with("WWW-Authenticate", "Bearer"), request)
+      throw HTTPError(
+        shared(
+          .text("the token is wrong", status: 401).with("WWW-Authenticate", "Bearer"), request))
     }
     guard request.length <= limit else {
-      throw shared(.text("the body may have \(Human.bytes(limit)) at most", status: 413), request)
+      throw HTTPError(
+        shared(.text("the body may have \(Human.bytes(limit)) at most", status: 413), request))
     }
     return limit
   }
@@ -272,14 +278,14 @@ package final class Service: Sendable {
 
   private func answer(
     _ call: JSONRPC.Call, in request: HTTPRequest, by door: any AnyDoor, user: Int
-  ) async throws(RPCFailure) -> JSON {
+  ) async throws(RPCError) -> JSON {
     if let answer = try await door.answer(call, of: user) { return answer }
     if call.method == "rpc.discover" { return doorDocument }
     guard methods[call.method] != nil else {
       throw .unknown(call.method, among: door.signatures.map(\.name) + offer.methods.map(\.name))
     }
-    let result: Result<JSON, RPCFailure>? = await threads.run {
-      Result { () throws(RPCFailure) in try self.answer(call, in: request) }
+    let result: Result<JSON, RPCError>? = await threads.run {
+      Result { () throws(RPCError) in try self.answer(call, in: request) }
     }
     return try (result ?? .failure(.overRate)).get()
   }
@@ -323,8 +329,8 @@ package final class Service: Sendable {
     let response: HTTPResponse
     do { response = try route.handler(request) } catch {
       response =
-        error as? HTTPResponse
-        ?? .text("\(error)", status: (error as? Diagnostic)?.cause == .environment ? 503 : 400)
+        (error as? HTTPError)?.response
+        ?? .text("\(error)", status: (error as? WitanError)?.cause == .environment ? 503 : 400)
     }
     guard offer.isPublic, case .bytes(let bytes) = response.body else { return response }
     let unannounced = max(0, request.body.count - request.length)
@@ -337,7 +343,7 @@ package final class Service: Sendable {
   private func answer(_ request: HTTPRequest) -> HTTPResponse {
     // A body in chunks hasn't announced its size.
     if request.length == 0 { charge(request.body.count / Self.bytesPerPoint, to: request) }
-    let answer = rpc(for: request).answer(request.body) { (call) throws(RPCFailure) in
+    let answer = rpc(for: request).answer(request.body) { (call) throws(RPCError) in
       try self.answer(call, in: request)
     }
     if let size = answer?.count, size > 4 * Self.bytesPerPoint {
@@ -346,7 +352,7 @@ package final class Service: Sendable {
     return .rpc(answer)
   }
 
-  private func answer(_ call: JSONRPC.Call, in request: HTTPRequest) throws(RPCFailure) -> JSON {
+  private func answer(_ call: JSONRPC.Call, in request: HTTPRequest) throws(RPCError) -> JSON {
     let method = methods[call.method]
     guard spend((method?.cost ?? .medium).rawValue, of: request) else { throw .overRate }
     guard let method else {
@@ -366,10 +372,10 @@ package final class Service: Sendable {
     return try method.call(call.parameters)
   }
 
-  private func answerUnknown(_ call: JSONRPC.Call, hasToken: Bool) throws(RPCFailure) -> JSON {
-    try RPCFailure.catching {
+  private func answerUnknown(_ call: JSONRPC.Call, hasToken: Bool) throws(RPCError) -> JSON {
+    try RPCError.catching {
       if let answer = try offer.fallback?(call, hasToken) { return answer }
-      throw RPCFailure.unknown(call.method, among: offer.methods.map(\.name))
+      throw RPCError.unknown(call.method, among: offer.methods.map(\.name))
     }
   }
 

@@ -1,13 +1,13 @@
 extension JSON {
   /// A syntax error.
-  public struct Malformed: Error, Hashable, Sendable {
+  public struct SyntaxError: Error, Hashable, Sendable {
     public let offset: Int
     /// The expected token.
     public let expected: String
   }
 
   /// Parses a JSON text. Numbers without a point or an exponent become integers.
-  public init(parsing text: some StringProtocol) throws(Malformed) {
+  public init(parsing text: some StringProtocol) throws(SyntaxError) {
     var reader = JSONReader(Array(text.utf8), isLocating: false)
     self = try reader.whole()
   }
@@ -15,7 +15,7 @@ extension JSON {
   /// Also returns the offset of each nested value by its path, like `["vary", "loss", "0"]`.
   package static func located(
     parsing text: some StringProtocol
-  ) throws(Malformed) -> (value: JSON, offsets: [[String]: Int]) {
+  ) throws(SyntaxError) -> (value: JSON, offsets: [[String]: Int]) {
     var reader = JSONReader(Array(text.utf8), isLocating: true)
     return (try reader.whole(), reader.offsets)
   }
@@ -71,7 +71,7 @@ private struct JSONReader {
     self.isLocating = isLocating
   }
 
-  mutating func whole() throws(JSON.Malformed) -> JSON {
+  mutating func whole() throws(JSON.SyntaxError) -> JSON {
     let value = try value(depth: 0)
     skipSpaces()
     guard position == bytes.count else { throw expected("the end") }
@@ -81,7 +81,7 @@ private struct JSONReader {
   /// The value under a key or an index.
   private mutating func member(
     _ key: @autoclosure () -> String, depth: Int
-  ) throws(JSON.Malformed) -> JSON {
+  ) throws(JSON.SyntaxError) -> JSON {
     guard isLocating else { return try value(depth: depth) }
     path.append(key())
     let value = try value(depth: depth)
@@ -89,8 +89,8 @@ private struct JSONReader {
     return value
   }
 
-  private func expected(_ what: String) -> JSON.Malformed {
-    JSON.Malformed(offset: position, expected: what)
+  private func expected(_ what: String) -> JSON.SyntaxError {
+    JSON.SyntaxError(offset: position, expected: what)
   }
 
   private var next: UInt8? { position < bytes.count ? bytes[position] : nil }
@@ -111,7 +111,7 @@ private struct JSONReader {
     return true
   }
 
-  private mutating func value(depth: Int) throws(JSON.Malformed) -> JSON {
+  private mutating func value(depth: Int) throws(JSON.SyntaxError) -> JSON {
     skipSpaces()
     if isLocating { offsets[path] = position }
     guard depth < Self.depthLimit else { throw expected("less nesting") }
@@ -124,7 +124,7 @@ private struct JSONReader {
     return try number()
   }
 
-  private mutating func array(_ depth: Int) throws(JSON.Malformed) -> JSON {
+  private mutating func array(_ depth: Int) throws(JSON.SyntaxError) -> JSON {
     var values: [JSON] = []
     skipSpaces()
     if take("]") { return .array([]) }
@@ -136,7 +136,7 @@ private struct JSONReader {
     return .array(values)
   }
 
-  private mutating func object(_ depth: Int) throws(JSON.Malformed) -> JSON {
+  private mutating func object(_ depth: Int) throws(JSON.SyntaxError) -> JSON {
     var members: [JSON.Member] = []
     skipSpaces()
     if take("}") { return .object([]) }
@@ -152,7 +152,7 @@ private struct JSONReader {
     return .object(members)
   }
 
-  private mutating func number() throws(JSON.Malformed) -> JSON {
+  private mutating func number() throws(JSON.SyntaxError) -> JSON {
     let start = position
     if takeNumber() {
       let digits = String(decoding: bytes[start..<position], as: UTF8.self)
@@ -183,7 +183,7 @@ private struct JSONReader {
     return position > start
   }
 
-  private mutating func text() throws(JSON.Malformed) -> String {
+  private mutating func text() throws(JSON.SyntaxError) -> String {
     guard take("\"") else { throw expected("a text") }
     var content: [UInt8] = []
     while let byte = next, byte != UInt8(ascii: "\"") {
@@ -201,7 +201,7 @@ private struct JSONReader {
     return text
   }
 
-  private mutating func escaped() throws(JSON.Malformed) -> Unicode.Scalar {
+  private mutating func escaped() throws(JSON.SyntaxError) -> Unicode.Scalar {
     let meanings: [(Unicode.Scalar, Unicode.Scalar)] = [
       ("\"", "\""), ("\\", "\\"), ("/", "/"), ("b", "\u{8}"), ("f", "\u{C}"), ("n", "\n"),
       ("r", "\r"), ("t", "\t"),

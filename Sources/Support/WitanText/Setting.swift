@@ -10,7 +10,7 @@ package struct Setting<Root: Sendable>: Sendable {
   package fileprivate(set) var group = ""
   /// Whether it may be given several times.
   package private(set) var isRepeatable = false
-  package let read: @Sendable (String, inout Root) throws(Diagnostic) -> Void
+  package let read: @Sendable (String, inout Root) throws(WitanError) -> Void
   /// The value as text; nil when there is none.
   package let write: @Sendable (Root) -> String?
   /// Takes the value of another configuration.
@@ -26,7 +26,7 @@ package struct Setting<Root: Sendable>: Sendable {
     self.help = help
     placeholder = kind.placeholder
     candidates = kind.candidates
-    read = { (text, root) throws(Diagnostic) in set(&root, try kind.parse(text)) }
+    read = { (text, root) throws(WitanError) in set(&root, try kind.parse(text)) }
     self.write = write
     self.copy = copy
   }

@@ -15,31 +15,31 @@ package struct UnitTable: Sendable {
   /// Parses a number in the smallest unit. `kind` and `example` are used in errors.
   package func value(
     of text: some StringProtocol, kind: String, example: String
-  ) throws(Diagnostic) -> UInt64 {
+  ) throws(WitanError) -> UInt64 {
     let number = text.prefix { ($0.isASCII && $0.isNumber) || $0 == "." }
     let parts = number.split(separator: ".", omittingEmptySubsequences: false)
     guard let whole = parts.first, !whole.isEmpty, parts.count <= 2, parts.last?.isEmpty == false
     else {
-      throw Diagnostic("is not a \(kind)", remedy: "give a number and its unit, like \(example)")
+      throw WitanError("is not a \(kind)", remedy: "give a number and its unit, like \(example)")
     }
     let name = String(text.dropFirst(number.count))
     guard !name.isEmpty else {
-      throw Diagnostic("has no unit", remedy: "add one of \(names), like \(example)")
+      throw WitanError("has no unit", remedy: "add one of \(names), like \(example)")
     }
     guard let unit = units.first(where: { $0.name == name }) else {
-      throw Diagnostic(
+      throw WitanError(
         "has the unknown unit \(name.quoted)", remedy: "use \(names), like \(example)")
     }
 
     // 1.25s is 125 s / 100, which must divide without a remainder.
     let fraction = parts.count == 2 ? parts[1] : ""
-    let tooFine = Diagnostic(
+    let tooFine = WitanError(
       "is too fine", remedy: "give a whole multiple of 1\(units[0].name), like \(example)")
     guard fraction.count <= 9 else { throw tooFine }
     let digits = UInt64("\(whole)\(fraction)")
     let (product, overflow) = (digits ?? .max).multipliedReportingOverflow(by: unit.size)
     guard digits != nil, !overflow else {
-      throw Diagnostic("is too large", remedy: "give a smaller \(kind), like \(example)")
+      throw WitanError("is too large", remedy: "give a smaller \(kind), like \(example)")
     }
     let divisor = (0..<fraction.count).reduce(UInt64(1)) { result, _ in result * 10 }
     guard product.isMultiple(of: divisor) else { throw tooFine }

@@ -27,13 +27,13 @@ package struct ValueKind<Value>: Sendable {
   /// `N`, `DIST` or `FILE`.
   package var placeholder: String
   package var candidates: Candidates
-  package var parse: @Sendable (String) throws(Diagnostic) -> Value
+  package var parse: @Sendable (String) throws(WitanError) -> Value
   /// Writes the value so that `parse` returns it.
   package var format: @Sendable (Value) -> String
 
   package init(
     placeholder: String, candidates: Candidates = .none,
-    parse: @escaping @Sendable (String) throws(Diagnostic) -> Value,
+    parse: @escaping @Sendable (String) throws(WitanError) -> Value,
     format: @escaping @Sendable (Value) -> String
   ) {
     self.placeholder = placeholder
@@ -49,7 +49,7 @@ extension ValueKind where Value: FixedWidthInteger & Sendable {
   package static func integer(_ range: ClosedRange<Value>) -> ValueKind {
     ValueKind(
       placeholder: "N",
-      parse: { (text) throws(Diagnostic) in try Value(parsing: text, in: range) },
+      parse: { (text) throws(WitanError) in try Value(parsing: text, in: range) },
       format: { "\($0)" })
   }
 }
@@ -58,13 +58,13 @@ extension ValueKind where Value == UInt64 {
   /// A seed of 64 bits, decimal or hexadecimal.
   package static let seed = ValueKind(
     placeholder: "N",
-    parse: { (text) throws(Diagnostic) in
+    parse: { (text) throws(WitanError) in
       let hexadecimal = text.hasPrefix("0x") ? text.dropFirst(2) : nil
       let digits = hexadecimal ?? Substring(text)
       guard digits.allSatisfy({ $0.isASCII && $0.isHexDigit }),
         let value = UInt64(digits, radix: hexadecimal == nil ? 10 : 16)
       else {
-        throw Diagnostic(
+        throw WitanError(
           "is not a seed",
           remedy: "give a whole number from 0 to \(UInt64.max), decimal or like 0x5eed")
       }
@@ -77,11 +77,11 @@ extension ValueKind where Value == UInt64 {
     let table = UnitTable.sizes
     return ValueKind(
       placeholder: "SIZE",
-      parse: { (text) throws(Diagnostic) in
+      parse: { (text) throws(WitanError) in
         let value = try table.value(of: text, kind: "size", example: "64KiB")
         guard range.contains(value) else {
           let (low, high) = (table.format(range.lowerBound), table.format(range.upperBound))
-          throw Diagnostic("is out of range", remedy: "give a size from \(low) to \(high)")
+          throw WitanError("is out of range", remedy: "give a size from \(low) to \(high)")
         }
         return value
       },
@@ -93,9 +93,9 @@ extension ValueKind where Value == Double {
   /// A number from 0 to 1.
   package static let probability = ValueKind(
     placeholder: "P",
-    parse: { (text) throws(Diagnostic) in
+    parse: { (text) throws(WitanError) in
       guard let value = Double(decimal: text), (0...1).contains(value) else {
-        throw Diagnostic("is not a probability", remedy: "give a number from 0 to 1")
+        throw WitanError("is not a probability", remedy: "give a number from 0 to 1")
       }
       return value.magnitude
     },
@@ -103,12 +103,12 @@ extension ValueKind where Value == Double {
 }
 
 extension FixedWidthInteger {
-  package init(parsing text: String, in range: ClosedRange<Self>) throws(Diagnostic) {
+  package init(parsing text: String, in range: ClosedRange<Self>) throws(WitanError) {
     let remedy = "give a whole number from \(range.lowerBound) to \(range.upperBound)"
-    guard text.isWholeNumber else { throw Diagnostic("is not a whole number", remedy: remedy) }
+    guard text.isWholeNumber else { throw WitanError("is not a whole number", remedy: remedy) }
     // Digits that overflow the type are out of every range.
     guard let value = Self(text), range.contains(value) else {
-      throw Diagnostic("is out of range", remedy: remedy)
+      throw WitanError("is out of range", remedy: remedy)
     }
     self = value
   }
@@ -137,9 +137,9 @@ extension String {
 extension ValueKind where Value == Bool {
   package static let onOff = ValueKind(
     placeholder: "on|off", candidates: .words([Candidate("on"), Candidate("off")]),
-    parse: { (text) throws(Diagnostic) in
+    parse: { (text) throws(WitanError) in
       if text == "on" || text == "off" { return text == "on" }
-      throw Diagnostic("is neither on nor off", remedy: "give on or off")
+      throw WitanError("is neither on nor off", remedy: "give on or off")
     },
     format: { $0 ? "on" : "off" })
 }
@@ -160,12 +160,12 @@ extension ValueKind where Value: Sendable {
     return ValueKind(
       placeholder: placeholder ?? words.joined(separator: "|"),
       candidates: .words(words.map { Candidate($0) }),
-      parse: { (text) throws(Diagnostic) in
+      parse: { (text) throws(WitanError) in
         if let index = words.firstIndex(of: text) { return values[index] }
         if let guess = Suggestion.remedy(for: text, among: words) {
-          throw Diagnostic("is not one of \(words.joined(separator: ", "))", remedy: guess)
+          throw WitanError("is not one of \(words.joined(separator: ", "))", remedy: guess)
         }
-        throw Diagnostic("is unknown", remedy: "give \(words.listed(by: "or"))")
+        throw WitanError("is unknown", remedy: "give \(words.listed(by: "or"))")
       },
       format: name)
   }
@@ -176,8 +176,8 @@ extension ValueKind where Value == String {
   package static func text(_ placeholder: String, _ candidates: Candidates = .none) -> ValueKind {
     ValueKind(
       placeholder: placeholder, candidates: candidates,
-      parse: { (text) throws(Diagnostic) in
-        guard !text.isEmpty else { throw Diagnostic("is empty", remedy: "give some text") }
+      parse: { (text) throws(WitanError) in
+        guard !text.isEmpty else { throw WitanError("is empty", remedy: "give some text") }
         return text
       },
       format: { $0 })
@@ -194,21 +194,21 @@ extension ValueKind {
   ) -> ValueKind where Value == [Element] {
     ValueKind(
       placeholder: "LIST",
-      parse: { (text) throws(Diagnostic) in
+      parse: { (text) throws(WitanError) in
         let texts = text.split(separator: ",", omittingEmptySubsequences: false).map(String.init)
         guard count.contains(texts.count) else {
           let (low, high) = (count.lowerBound, count.upperBound)
           let right = low == high ? "exactly \(low)" : "from \(low) to \(high)"
           let entries = texts.count == 1 ? "entry" : "entries"
-          throw Diagnostic(
+          throw WitanError(
             "has \(texts.count) \(entries)", remedy: "give \(right), like \(example)")
         }
         var values: [Element] = []
         for (index, text) in texts.enumerated() {
-          do throws(Diagnostic) {
+          do throws(WitanError) {
             values.append(try element.parse(text))
           } catch {
-            throw Diagnostic(
+            throw WitanError(
               "has \(text.quoted) as entry \(index + 1), which \(error.problem)",
               remedy: "\(error.remedy), with commas between, like \(example)")
           }

@@ -17,12 +17,12 @@ import WitanTesting
           group.addTask {
             switch amount % 6 {
             case 0:
-              await #expect(throws: Bank.Denied.noSuchEscrow) {
+              await #expect(throws: Bank.CommandError.noSuchEscrow) {
                 try await client.submit(.release(id: 0))
               }
             case 1 where amount % 300 == 7:
               try await client.submit(.permit(payee: key, rule: "spent + amount < 9", example: 1))
-              await #expect(throws: ClientFailure.self) {
+              await #expect(throws: ClientError.self) {
                 try await client.submit(.permit(payee: key, rule: "amount > 0", example: 1))
               }
             case 1 where amount % 60 == 1:
@@ -47,7 +47,7 @@ import WitanTesting
       }
       #expect(stored.count == 800 && held.allSatisfy { stored[$0] == $1.reply })
 
-      await #expect(throws: Bank.Denied.noSuchEscrow) {
+      await #expect(throws: Bank.CommandError.noSuchEscrow) {
         try await client.submit(atomically: [.release(id: 1), .release(id: 1)])
       }
       #expect(
@@ -60,7 +60,7 @@ import WitanTesting
       ).submit(.release(id: 3))
       try await client.submit(.release(id: 4))
       for block in [nil, 1] as [SequenceNumber?] {
-        await #expect(throws: Aborted.forbidden) {
+        await #expect(throws: AbortError.forbidden) {
           try await network.client().read(Bank.balances[key], provedAfter: block)
         }
       }
@@ -70,24 +70,24 @@ import WitanTesting
   @Test func `without a quorum, a call ends with its time or its task`() async throws {
     try await withLocalNetwork(Bank(administrator: admin.key)) { network in
       for index in 0..<4 { try await network.stop(index) }
-      await #expect(throws: Diagnostic.self) {
+      await #expect(throws: WitanError.self) {
         try await network.nodes[0].read { try $0[Bank.supply] }
       }
       let key = admin.secret
       let client = try network.client(key)
       let hasty = try ApplicationClient<Bank>(
         genesis: network.genesis, peers: network.peers, key: key, timeout: .milliseconds(100))
-      await #expect(throws: ClientFailure.notSent(.abandoned)) {
+      await #expect(throws: ClientError.notSent(.abandoned)) {
         try await hasty.submit(.release(id: 1))
       }
-      await #expect(throws: ClientFailure.unanswered(nil)) { try await hasty.read(Bank.supply) }
-      await #expect(throws: ClientFailure.unanswered(nil)) {
+      await #expect(throws: ClientError.unanswered(nil)) { try await hasty.read(Bank.supply) }
+      await #expect(throws: ClientError.unanswered(nil)) {
         try await hasty.read(Bank.supply, provedAfter: 1)
       }
 
       let cancelled = Task {
         withUnsafeCurrentTask { $0?.cancel() }
-        await #expect(throws: ClientFailure.notSent(.abandoned)) {
+        await #expect(throws: ClientError.notSent(.abandoned)) {
           try await client.submit(.mint(to: key.publicKey, amount: 1))
         }
         await #expect(throws: CancellationError.self) { try await client.read(Bank.supply) }

@@ -7,8 +7,8 @@ struct Payroll: ReplicatedApplication {
   static let balances = Table<PublicKey, UInt64>("balances")
   static let settings = Settings(name: "payroll", tables: [balances])
   struct Payment: Codable { let to: PublicKey, amount: UInt64 }
-  enum Denied: String, Codable, Error { case insufficient }
-  typealias Failure = Denied
+  enum CommandError: String, Codable, Error { case insufficient }
+  typealias Failure = CommandError
   let founder: PublicKey
 
   func start(in tx: inout Transaction) throws { try tx.set(Self.balances[founder], to: 20) }
@@ -16,7 +16,7 @@ struct Payroll: ReplicatedApplication {
   func apply(_ payments: [Payment], in tx: inout Transaction) throws -> Done {
     for payment in payments {
       guard try tx[Self.balances[tx.sender], default: 0] >= payment.amount else {
-        throw Denied.insufficient
+        throw CommandError.insufficient
       }
       try tx.update(Self.balances[tx.sender], default: 0) { $0 -= payment.amount }
       try tx.update(Self.balances[payment.to], default: 0) { $0 += payment.amount }
@@ -73,8 +73,8 @@ struct Jobs: ReplicatedApplication {
 /// One alarm releases all bids of a lot. A deposit is at least the sum of its owner's bids.
 struct Auction: ReplicatedApplication {
   enum Command: Codable { case open(lot: UInt8, seconds: UInt8), bid(lot: UInt8, amount: UInt16) }
-  enum Denied: String, Codable, Error { case invalid }
-  typealias Failure = Denied
+  enum CommandError: String, Codable, Error { case invalid }
+  typealias Failure = CommandError
   struct Bid: Codable { let bidder: PublicKey, amount: UInt16 }
 
   static let lots = Table<UInt8, UInt64>("lots", .public)  // the number of bids
@@ -86,11 +86,11 @@ struct Auction: ReplicatedApplication {
   func apply(_ command: Command, in tx: inout Transaction) throws -> Done {
     switch command {
     case .open(let lot, let seconds):
-      guard try tx[Self.lots[lot]] == nil else { throw Denied.invalid }
+      guard try tx[Self.lots[lot]] == nil else { throw CommandError.invalid }
       try tx.set(Self.lots[lot], to: 0)
       try tx.wake(at: tx.now + .seconds(seconds), with: lot)
     case .bid(let lot, let amount):
-      guard let count = try tx[Self.lots[lot]], amount > 0 else { throw Denied.invalid }
+      guard let count = try tx[Self.lots[lot]], amount > 0 else { throw CommandError.invalid }
       try tx.set(Self.lots[lot], to: count + 1)
       try tx.set(Self.bids[Pair(lot, count)], to: Bid(bidder: tx.sender, amount: amount))
       try tx.update(Self.held[tx.sender], default: 0) { $0 += UInt64(amount) }

@@ -4,7 +4,7 @@ import WitanNodeProofs
 
 /// Passes its commands on, and forgets the bank's claims and alarms.
 private struct Forgetful: ReplicatedApplication {
-  typealias Failure = Bank.Denied
+  typealias Failure = Bank.CommandError
   static let settings = Settings(
     name: "bank", revision: 2, dropped: Bank.settings.tables.map(\.name))
   let former: Bank
@@ -40,7 +40,7 @@ struct HarmTests {
     case .crowd: try await run(Tally(), crowdBlocks)
     case .spy: try await run(bank, measureCosts)
     case .forgetfulUpgrade:
-      let error = await #expect(throws: Deployment.InvalidRevision.self) {
+      let error = await #expect(throws: Deployment.RevisionError.self) {
         try await run(Forgetful(former: bank)) { _ in }
       }
       #expect(
@@ -59,13 +59,13 @@ struct HarmTests {
     for _ in 0..<3 { try await client.submit(atomically: Array(repeating: .issue, count: 3_000)) }
     #expect(try await client.ask(.closed) == 0)
     try await client.submit(atomically: Array(repeating: .issue, count: 3_000))
-    await #expect(throws: Aborted.overBudget) { try await client.ask(.closed) }
+    await #expect(throws: AbortError.overBudget) { try await client.ask(.closed) }
   }
 
   private func payTooMany(in network: LocalNetwork<Payroll>) async throws {
     let client = try network.client(owner)
     let payment = Payroll.Payment(to: owner.publicKey, amount: 1)
-    await #expect(throws: Aborted.overBudget) {
+    await #expect(throws: AbortError.overBudget) {
       try await client.submit(Array(repeating: payment, count: 1_964))
     }
     // A payment costs 5, and its three items nearly a tenth more.
@@ -104,7 +104,7 @@ struct HarmTests {
 
   private func countTooFar(in network: LocalNetwork<Tally>) async throws {
     let client = try network.client()
-    await #expect(throws: Aborted.overBudget) { try await client.submit(20_000) }
+    await #expect(throws: AbortError.overBudget) { try await client.submit(20_000) }
     try await client.submit(100)
     #expect(try await client.read(Tally.count) == 100)
   }
@@ -115,7 +115,7 @@ struct HarmTests {
       for _ in 0..<8 {
         let client = try network.client()
         group.addTask {
-          await #expect(throws: Aborted.overBudget) { try await client.submit(.max) }
+          await #expect(throws: AbortError.overBudget) { try await client.submit(.max) }
         }
       }
     }
@@ -131,7 +131,7 @@ struct HarmTests {
     ])
     for payee in [rich, network.administrator.publicKey] {
       let transfers = Array(repeating: Bank.Command.transfer(to: payee, amount: 1), count: 2_000)
-      await #expect(throws: Aborted.overBudget) {
+      await #expect(throws: AbortError.overBudget) {
         try await network.client(spy).submit(atomically: transfers + [.revoke(payee: payee)])
       }
       try await network.client(spy).submit(atomically: transfers)

@@ -6,7 +6,7 @@ import WitanTesting
 
 /// The bank with one planted mistake.
 private struct FlawedBank: ReplicatedApplication {
-  typealias Failure = Bank.Denied
+  typealias Failure = Bank.CommandError
 
   static let settings = Settings(name: "bank")
 
@@ -56,15 +56,15 @@ private struct FlawedBank: ReplicatedApplication {
     switch command {
     case .mint(let payee, let amount):
       guard tx.sender == admin.key || flaw == .anyoneMints else {
-        throw Bank.Denied.notAdministrator
+        throw Bank.CommandError.notAdministrator
       }
       guard try amount <= .max - tx[Bank.supply, default: 0] || flaw == .overflow else {
-        throw Bank.Denied.invalidAmount
+        throw Bank.CommandError.invalidAmount
       }
       try tx.update(Bank.supply, default: 0) { $0 += amount }
       try tx.update(Bank.balances[payee], default: 0) { $0 += amount }
     case .transfer(let payee, let amount):
-      guard amount > 0, amount <= own else { throw Bank.Denied.invalidAmount }
+      guard amount > 0, amount <= own else { throw Bank.CommandError.invalidAmount }
       let before = try tx[Bank.balances[payee], default: 0]
       try tx.set(Bank.balances[tx.sender], to: own - amount)
       try tx.set(
@@ -74,7 +74,7 @@ private struct FlawedBank: ReplicatedApplication {
       try record(payee, in: &tx)
     case .escrow(let payee, let amount, let duration):
       guard amount > 0, amount <= own, duration >= .hours(1), duration <= .days(365) else {
-        throw Bank.Denied.invalidAmount
+        throw Bank.CommandError.invalidAmount
       }
       try tx.set(Bank.balances[tx.sender], to: own - amount)
       try tx.update(Bank.lastID, default: 0) { $0 += 1 }
@@ -90,7 +90,7 @@ private struct FlawedBank: ReplicatedApplication {
     case .release(let id):
       guard let escrow = try tx[Self.escrows[id]],
         escrow.payer == tx.sender || flaw == .anyoneReleases
-      else { throw Bank.Denied.noSuchEscrow }
+      else { throw Bank.CommandError.noSuchEscrow }
       try tx.delete(Self.escrows[id])
       try tx.update(Bank.balances[escrow.payee], default: 0) { $0 += escrow.amount }
     }

@@ -27,7 +27,7 @@ import WitanTesting
   let x = Term.int("x")
   let claim = try Claim("no number is seven") { Prove(x < 7 || x > 7) }
   let reason = "'no number is seven' is refuted: its assertions can all hold: x = 7"
-  #expect(throws: ClientFailure.refuted(reason: reason)) {
+  #expect(throws: ClientError.refuted(reason: reason)) {
     try network.submit(ProofBlock(claims: [claim]))
   }
 }

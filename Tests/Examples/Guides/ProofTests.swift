@@ -25,8 +25,8 @@ struct ProofTests {
       // This table's rows are the last before the private ones.
       let border = try await client.prove(latest)
       #expect(!border.encoded.contains("secret".utf8Bytes))
-      await #expect(throws: Diagnostic.self) { try await client.prove(Registry.releases.all) }
-      await #expect(throws: Aborted.noIndex(table: "log")) {
+      await #expect(throws: WitanError.self) { try await client.prove(Registry.releases.all) }
+      await #expect(throws: AbortError.noIndex(table: "log")) {
         try await client.prove(Registry.log[by: \.version])
       }
 
@@ -34,12 +34,12 @@ struct ProofTests {
       let proof = try await client.prove(row)
       let truth = try proof.value(of: row, in: genesis)
       #expect(truth.content == Registry.Namespace())
-      #expect(throws: LightClient.Fault.unproved(.incomplete)) {
+      #expect(throws: LightClient.VerificationError.unproved(.incomplete)) {
         try proof.value(of: Registry.namespaces["n1599"], in: genesis)
       }
       let other = try Genesis(
         name: "other", members: genesis.members.members.map(\.key), running: Registry())
-      #expect(throws: LightClient.Fault.self) { try proof.value(of: row, in: other) }
+      #expect(throws: LightClient.VerificationError.self) { try proof.value(of: row, in: other) }
       let bytes = proof.encoded
       for index in bytes.indices where index < 512 || index.isMultiple(of: 16) {
         var forged = bytes
@@ -60,7 +60,7 @@ struct ProofTests {
       static let settings = Settings(name: "registry")
 
       func apply(_ command: Command, in tx: inout Transaction) throws -> Registry.Reply {
-        throw Aborted.malformed
+        throw AbortError.malformed
       }
     }
     try await withRegistry { client in

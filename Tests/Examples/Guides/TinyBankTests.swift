@@ -7,8 +7,8 @@ struct TinyBank: ReplicatedApplication {
   static let balances = Table<PublicKey, UInt64>("balances")
 
   enum Command: Codable { case transfer(to: PublicKey, amount: UInt64) }
-  enum Denied: String, Codable, Error { case insufficient, sameAccount }
-  typealias Failure = Denied
+  enum CommandError: String, Codable, Error { case insufficient, sameAccount }
+  typealias Failure = CommandError
 
   let founder: PublicKey
 
@@ -17,10 +17,10 @@ struct TinyBank: ReplicatedApplication {
   func apply(_ command: Command, in tx: inout Transaction) throws -> Done {
     switch command {
     case .transfer(let payee, let amount):
-      guard payee != tx.sender else { throw Denied.sameAccount }
+      guard payee != tx.sender else { throw CommandError.sameAccount }
       let senderBalance = try tx[Self.balances[tx.sender], default: 0]
       let payeeBalance = try tx[Self.balances[payee], default: 0]
-      guard amount <= senderBalance else { throw Denied.insufficient }
+      guard amount <= senderBalance else { throw CommandError.insufficient }
       try tx.set(Self.balances[tx.sender], to: senderBalance - amount)
       try tx.set(Self.balances[payee], to: payeeBalance + amount)
     }
@@ -32,7 +32,7 @@ struct TinyBank: ReplicatedApplication {
   var bank = try Sandbox(TinyBank(founder: ada.key))
   try bank.submit(.transfer(to: bob.key, amount: 30), by: ada)
   #expect(bank[TinyBank.balances[bob.key]] == 30)
-  #expect(throws: TinyBank.Denied.insufficient) {
+  #expect(throws: TinyBank.CommandError.insufficient) {
     try bank.submit(.transfer(to: bob.key, amount: 71), by: ada)
   }
 }

@@ -56,6 +56,6 @@ struct TransportTests {
       #expect(try await nodes[1].client(keys[4]) === client)
       group.cancelAll()
     }
-    await #expect(throws: Diagnostic.self) { try await nodes[1].client(keys[4]) }
+    await #expect(throws: WitanError.self) { try await nodes[1].client(keys[4]) }
   }
 }

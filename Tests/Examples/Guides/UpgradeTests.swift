@@ -205,7 +205,7 @@ private struct UpgradeTests {
     var shop = try Sandbox(CarelessShop())
     try shop.submit(.price(item: 1, euros: 5), by: "ada")
     try shop.submit(.recall(item: 1), by: "ada")
-    #expect(throws: Aborted.unknownField(table: "items", name: "recalled")) {
+    #expect(throws: AbortError.unknownField(table: "items", name: "recalled")) {
       try shop.submit(reads ? .discount(item: 1) : .price(item: 1, euros: 3), by: "ada")
     }
   }
@@ -220,7 +220,7 @@ private struct UpgradeTests {
   func `a dropped table can be neither read nor written`(isOpen: Bool?) throws {
     var shop = try Sandbox(AlwaysOpenShop(), continuing: Sandbox(Shop()))
     try shop.upgrade()
-    #expect(throws: Aborted.noTable(name: "open")) { try shop.submit(isOpen, by: "ada") }
+    #expect(throws: AbortError.noTable(name: "open")) { try shop.submit(isOpen, by: "ada") }
   }
 
   @Test func `an attack finds such a command without any promise`() async throws {

@@ -4,7 +4,7 @@ import WitanTesting
 
 /// The registry with one mistake at the end of a workflow.
 private struct FlawedRegistry: ReplicatedApplication {
-  typealias Failure = Registry.Denied
+  typealias Failure = Registry.CommandError
 
   /// The raw value is the number of steps that it needs.
   enum Flaw: Int, CaseIterable {

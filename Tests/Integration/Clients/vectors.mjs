@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { webcrypto } from 'node:crypto'
 import { readFileSync } from 'node:fs'
-import { decode, encode, fromHex, Key, Network, range, signRequest, toHex, Unproved } from '../../../Sources/Runtime/JavaScriptClient/witan.js'
+import { decode, encode, fromHex, Key, Network, range, signRequest, toHex, VerificationError } from '../../../Sources/Runtime/JavaScriptClient/witan.js'
 
 globalThis.crypto ??= webcrypto
 const found = readFileSync(process.argv[2], 'utf8').matchAll(/^(\w+):\n((?:  [0-9a-f]+\n)+)/gm)
@@ -30,13 +30,13 @@ const checks = [
 ]
 for (const [bytes, first, check] of checks) {
   for (let place = first; place < bytes.length; place++) {
-    await assert.rejects(check(await open(), bytes.map((byte, index) => byte ^ index == place)), Unproved, `byte ${place}`)
+    await assert.rejects(check(await open(), bytes.map((byte, index) => byte ^ index == place)), VerificationError, `byte ${place}`)
   }
 }
 
 // The last bytes of a change of members are the new members, which the certificate must name.
 await Network.open(vectors.genesis, vectors.change)
-await assert.rejects(Network.open(vectors.genesis, vectors.change.map((byte, index) => byte ^ index == vectors.change.length - 40)), Unproved)
+await assert.rejects(Network.open(vectors.genesis, vectors.change.map((byte, index) => byte ^ index == vectors.change.length - 40)), VerificationError)
 
 for (const value of [new Map(), new Set(), new ArrayBuffer(1), () => {}]) assert.throws(() => encode(value), TypeError)
 

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { webcrypto } from 'node:crypto'
 import { readFileSync } from 'node:fs'
-import { decode, fromHex, Network, Unproved } from '../../../Sources/Runtime/JavaScriptClient/witan.js'
+import { decode, fromHex, Network, VerificationError } from '../../../Sources/Runtime/JavaScriptClient/witan.js'
 
 globalThis.crypto ??= webcrypto
 const { genesis, request, cases } = JSON.parse(readFileSync(process.argv[2]))
@@ -20,7 +20,7 @@ async function accept({ receipt, proof, question }) {
 
 // This client makes no reads without a proof.
 for (const item of cases.filter(item => item.receipt ?? item.proof)) {
-  const values = await accept(item).catch(error => assert(error instanceof Unproved, `${item.name}: ${error}`))
+  const values = await accept(item).catch(error => assert(error instanceof VerificationError, `${item.name}: ${error}`))
   assert.notEqual(item.expectation, values ? 'refused' : 'accepted', item.name)
   if (values) assert.deepEqual(values.map(value => Buffer.from(value).toString()), ['blue'], item.name)
 }

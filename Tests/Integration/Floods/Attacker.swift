@@ -82,7 +82,7 @@ final class Attacker: @unchecked Sendable {
     connections.add(socket, channel, origin: 0) { [unowned self] connection, event in
       switch event {
       case .opened where attack.reconnects:
-        connections.close(connection, ConnectionFailure("it connects again"))
+        connections.close(connection, ConnectionError("it connects again"))
       case .opened where purpose == attack.purpose: begin(connection, on: socket)
       case .frame(let frame):
         if let hears = attack.hears, let message = try? Message(decoding: frame) { hears(message) }

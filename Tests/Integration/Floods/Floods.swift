@@ -101,7 +101,7 @@ struct Floods {
     let sent = Set(attacks.map { Array($0.frame(1).prefix(2)) })
     for tag in UInt8.min...UInt8.max {
       let start = [ByteWriter.formatVersion, tag]
-      do throws(Malformed) {
+      do throws(FormatError) {
         if ofMember { _ = try Message(decoding: start) } else { _ = try Call(decoding: start) }
       } catch {
         if case .unknownTag = error { continue }

@@ -107,6 +107,6 @@ extension ProcessCluster {
 }
 
 /// Throws unless a benchmark did what it measures.
-package func require(_ condition: Bool, _ problem: String) throws(Diagnostic) {
+package func require(_ condition: Bool, _ problem: String) throws(WitanError) {
   if !condition { throw .environment(problem, remedy: "please report this bug") }
 }

@@ -89,7 +89,7 @@ package final class ProcessCluster {
       let reply = try await client.submit(.put(key: [0], value: nil))
       goal = goal ?? reply.block.rawValue
       if processes[index]?.exitCode != nil {
-        throw Diagnostic("r\(index) ended: \(try log(of: index))", remedy: "read its log")
+        throw WitanError("r\(index) ended: \(try log(of: index))", remedy: "read its log")
       }
       // The call waits for nodes that are down, too.
       let status = await client.statuses(within: .milliseconds(100))[ReplicaID(UInt32(index))]

@@ -41,7 +41,7 @@ extension Processes {
       #expect(
         try cluster.run("network sign change --genesis genesis").first?["change"]?.string
           == "serve only permitted clients")
-      #expect(throws: Diagnostic.self) { try sign(answering: "no") }
+      #expect(throws: WitanError.self) { try sign(answering: "no") }
       try cluster.run("network --cluster . submit change", exitingWith: 2)
       try sign(answering: "yes")
       for _ in 0..<2 {

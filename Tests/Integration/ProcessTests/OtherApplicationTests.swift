@@ -57,14 +57,14 @@ private struct Counter: ReplicatedApplication {
       let code = Program.witan.run(words, in: Environment(output: MemorySink(), errors: errors))
       #expect(code == .usage && errors.text.contains("counter"), "\(errors.text)")
     }
-    #expect(throws: Diagnostic.self) { try Node(KeyValueStore(), configuration(genesis, "old")) }
-    #expect(throws: Diagnostic.self) {
+    #expect(throws: WitanError.self) { try Node(KeyValueStore(), configuration(genesis, "old")) }
+    #expect(throws: WitanError.self) {
       try ApplicationClient<KeyValueStore>(genesis: genesis, peers: [0: address], key: key)
     }
 
     let succession = try Succession(of: genesis, sources: [DataFolder("\(path)/old").readSource()])
     let folder = DataFolder("\(path)/new")
-    #expect(throws: OtherApplication.self) {
+    #expect(throws: WrongApplicationError.self) {
       try folder.recover(succession, with: Deployment(KeyValueStore()))
     }
     let successor = try folder.recover(succession, with: Deployment(Counter()))

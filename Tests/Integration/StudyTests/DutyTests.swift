@@ -48,7 +48,7 @@ struct DutyTests {
   }
 
   @Test func `equivocation and withheld data are slashed`() throws {
-    #expect(DutyBook.effectsUnavailable == ContractRefusal.effectsUnavailable.rawValue)
+    #expect(DutyBook.effectsUnavailable == ContractError.effectsUnavailable.rawValue)
     let (run, log) = try run {
       ($0.shares, $0.equivocating, $0.withheldEffects) = (.init(1, 0, 0), 6, 6)
     }

@@ -306,7 +306,7 @@ struct RollupRunTests {
     for (change, problem) in wrong {
       var scenario = RollupScenario()
       change(&scenario)
-      let error = #expect(throws: Diagnostic.self) { try RollupRun(scenario) }
+      let error = #expect(throws: WitanError.self) { try RollupRun(scenario) }
       #expect(error?.problem == problem)
     }
   }

@@ -35,7 +35,7 @@ struct L1Tests {
       // Attestations from before the reorganisation are refused, later ones aren't.
       let branches = Set(done.events(.l1Reorganised).map(\.time))
       let refused = done.events(.callRefused).filter {
-        $0.detail == ContractRefusal.badSignature.rawValue
+        $0.detail == ContractError.badSignature.rawValue
       }
       #expect(refused.allSatisfy { branches.contains($0.time) })
       // Blocks that return are measured once.

@@ -12,7 +12,7 @@ extension Bank {
 
 /// The revision of the bank that follows another one, possibly with a bug.
 struct Release<Former: ReplicatedApplication>: ReplicatedApplication {
-  typealias Failure = Bank.Denied
+  typealias Failure = Bank.CommandError
   typealias Event = Bank.Event
 
   static var settings: Settings {

@@ -12,7 +12,7 @@ extension Generator where Value == Signer {
   public static var signers: Generator {
     Generator("signer") { draw in
       guard let key = Ed25519.SecretKey(seed: draw.choice(upTo: 999).encodedDigest.bytes) else {
-        throw Malformed.invalid("key")
+        throw FormatError.invalid("key")
       }
       return Signer(key)
     }

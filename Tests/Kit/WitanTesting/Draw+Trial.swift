@@ -22,9 +22,9 @@ extension Draw {
         shrinker.isFinished
       )
     }
-    guard isExplaining else { throw Failure(violation) }
+    guard isExplaining else { throw PropertyError(violation) }
     try trial(of: shrunk, checkers: { _ in [] }) { trial in
-      throw Failure(trial.violations.first { $0.kind == violation.kind } ?? violation)
+      throw PropertyError(trial.violations.first { $0.kind == violation.kind } ?? violation)
     }
     return result
   }
@@ -49,7 +49,7 @@ extension Draw {
   }
 }
 
-extension Failure {
+extension PropertyError {
   init(_ violation: Violation) { self.init(check: violation.kind.rawValue, violation.description) }
 }
 

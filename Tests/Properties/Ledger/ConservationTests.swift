@@ -84,17 +84,17 @@ struct ConservationTests {
 
       var history = fixture.history
       for transition in honest { try history.append(transition) }
-      #expect(throws: TransitionFault.self) { try history.append(forged) }
+      #expect(throws: TransitionError.self) { try history.append(forged) }
       #expect(history.root == fixture.ledger.root)
       var state = before
-      #expect(throws: TransitionFault.self) { try state.apply(forged, on: fixture.chain) }
+      #expect(throws: TransitionError.self) { try state.apply(forged, on: fixture.chain) }
       let unproved = StateTransition(
         chain: fixture.chain, height: forged.height, before: fixture.ledger.root, after: root,
         changes: changes, proof: StateProof([]), sum: forged.sum)
-      #expect(throws: TransitionFault.self) { try state.apply(unproved, on: fixture.chain) }
+      #expect(throws: TransitionError.self) { try state.apply(unproved, on: fixture.chain) }
       #expect(try state.root == before.root)
       for transition in usurped.transitions.dropFirst(honest.count) {
-        #expect(throws: TransitionFault.self) { try history.append(transition) }
+        #expect(throws: TransitionError.self) { try history.append(transition) }
       }
     }
   }

@@ -179,7 +179,7 @@ struct OffenceTests {
         (.denounce(lie), .noOffence),
         (.convict(.conflict(one, false2)), .noOffence),
         (.register(50, key: key.publicKey, signature: registration), .badSignature),
-      ] as [(LedgerOperation, LedgerRefusal)] {
+      ] as [(LedgerOperation, LedgerError)] {
         #expect(try fixture.ask(owner, operation) == .refused(refusal, operation: 0))
         #expect(fixture.ledger.root == root)
       }

@@ -32,7 +32,7 @@ private struct Attack {
     let began: Micros
     let timeout: Micros
     var time: Micros = 0
-    var failure: ClientFailure?
+    var failure: ClientError?
 
     var hasSucceeded: Bool { failure == nil }
     var description: String {

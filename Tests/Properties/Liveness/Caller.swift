@@ -6,7 +6,7 @@ struct Caller {
   struct Call {
     let began: Micros
     let time: Micros
-    let failure: ClientFailure?
+    let failure: ClientError?
   }
 
   /// The time that the fastest solver needs for the claim of each command. Nil if they have none.
@@ -101,7 +101,7 @@ extension [Caller] {
         guard case .finished(let call) = observation.event,
           case let line = lineOfCall[Int(call.tag)], let began = lines[line].began.take()
         else { continue }
-        var failure: ClientFailure?
+        var failure: ClientError?
         if case .failure(let reason) = call.result { failure = reason }
         calls[lines[line].caller].append(
           Caller.Call(began: began, time: call.time - began, failure: failure))

@@ -97,7 +97,7 @@ struct ClaimApplication {
 
   var ledger: Ledger {
     get throws {
-      guard let ledger = Ledger(host.latest) else { throw LedgerRefusal.unreadable }
+      guard let ledger = Ledger(host.latest) else { throw LedgerError.unreadable }
       return ledger
     }
   }

@@ -49,6 +49,14 @@ struct RuleTests {
       Rule.namedChecks.check(repository).map(\.problem) == ["name what has replaced GoneTests"])
   }
 
+  @Test(arguments: [
+    ("enum Denied: UInt8, Error {", 1), ("struct Full: Error {}", 1),
+    ("enum DeniedError: UInt8, Error {", 0), ("struct Report: CustomError {", 0),
+  ])
+  func `an error type with another name is found`(text: String, count: Int) {
+    #expect(findings(.errorNames, text, at: "Sources/Engine/Witan/A.swift").count == count)
+  }
+
   @Test func `a fatal error is found`() {
     let text = "fatalError(\"no\")"
     #expect(findings(.noFatalErrors, text, at: "Sources/Engine/Witan/A.swift").count == 1)

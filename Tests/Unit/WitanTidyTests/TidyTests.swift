@@ -4,6 +4,7 @@ import Testing
 struct TidyTests {
   @Test(arguments: [
     Rule.layers, .purity, .noFatalErrors, .noHashOrder, .domainTags, .portable, .namedChecks,
+    .errorNames,
   ])
   func `the repository follows the rule`(_ rule: Rule) {
     let findings = rule.check(.real)

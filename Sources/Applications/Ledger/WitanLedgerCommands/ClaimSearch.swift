@@ -84,7 +84,7 @@ struct ClaimSearch: Sendable {
     guard let program else {
       return output.note("the program z3 isn't installed, so the claims are sent whole")
     }
-    throw Diagnostic(
+    throw WitanError(
       "--search-with \(program.quoted) can't be started",
       remedy: "give an installed solver that reads an SMT-LIB file, like cvc5")
   }

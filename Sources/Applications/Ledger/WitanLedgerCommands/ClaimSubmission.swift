@@ -61,7 +61,7 @@ struct ClaimSubmission {
   }
 
   /// The reason why a claim isn't proved.
-  struct Objection: Error {
+  struct UnprovedClaimError: Error {
     var verdict = "rejected"
     let reason: String
   }
@@ -73,7 +73,7 @@ struct ClaimSubmission {
     var isPaid = false
     /// Whether the ledger had used the deposit before this command began.
     var wasSent = false
-    var objection: Objection?
+    var objection: UnprovedClaimError?
     var receipt: (block: SequenceNumber, file: String)?
     var settlement: (claim: SettledClaim, fee: Amount)?
 
@@ -88,7 +88,7 @@ struct ClaimSubmission {
   private let fees = Fees()
   private var entries: [Entry] = []
   /// The claims that have failed on this machine.
-  private var unfit: [(name: String, objection: Objection)] = []
+  private var unfit: [(name: String, objection: UnprovedClaimError)] = []
 
   private init(_ given: ClientOptions, _ output: Output) throws {
     let options = try given.signing()
@@ -179,22 +179,26 @@ struct ClaimSubmission {
     try send(batch.dropFirst(batch.count / 2))
   }
 
-  private mutating func pay(for batch: ArraySlice<Int>) throws -> Objection? {
+  private mutating func pay(for batch: ArraySlice<Int>) throws -> UnprovedClaimError? {
     let unpaid = batch.filter { !entries[$0].isPaid }
     guard !unpaid.isEmpty else { return nil }
     let ledger = try Ledger(LedgerGenesis())
     let deposits = unpaid.map { ledger.deposit(for: entries[$0].operation, by: signer.publicKey) }
-    if let failure = try submit(deposits, withReceipt: false).failure { return Objection(failure) }
+    if let failure = try submit(deposits, withReceipt: false).failure {
+      return UnprovedClaimError(failure)
+    }
     for index in unpaid { entries[index].isPaid = true }
     return nil
   }
 
-  private mutating func prove(_ batch: ArraySlice<Int>) throws -> Objection? {
+  private mutating func prove(_ batch: ArraySlice<Int>) throws -> UnprovedClaimError? {
     let (receipt, failure) = try submit(batch.map { entries[$0].operation }, withReceipt: true)
     // Any block with a claim proves it, even if the ledger knows the claim already.
     let areKnown = batch.count == 1 || batch.allSatisfy { entries[$0].wasSent }
-    if let failure, failure as? LedgerRefusal != .proved || !areKnown { return Objection(failure) }
-    guard let receipt else { throw ClientFailure.unknown }
+    if let failure, failure as? LedgerError != .proved || !areKnown {
+      return UnprovedClaimError(failure)
+    }
+    guard let receipt else { throw ClientError.unknown }
     let file = try save(receipt)
     for index in batch { entries[index].receipt = (receipt.sequence, file) }
     return nil
@@ -208,14 +212,14 @@ struct ClaimSubmission {
       let outcome: CallOutcome
       do {
         outcome = try await client.perform(.submit(operations, withReceipt: withReceipt))
-      } catch let failure as ClientFailure {
+      } catch let failure as ClientError {
         switch failure {
         case .refuted, .declined: return (nil, failure)
         default: throw failure
         }
       }
       do {
-        _ = try outcome.values(or: LedgerRefusal.self) as [Ledger.Rules.Reply]
+        _ = try outcome.values(or: LedgerError.self) as [Ledger.Rules.Reply]
         return (outcome.receipt, nil)
       } catch { return (outcome.receipt, error) }
     }
@@ -274,11 +278,11 @@ struct ClaimSubmission {
   }
 }
 
-extension ClaimSubmission.Objection {
+extension ClaimSubmission.UnprovedClaimError {
   init(_ outcome: Ruling.Outcome) { self.init(verdict: outcome.word, reason: outcome.reason ?? "") }
 
   fileprivate init(_ failure: any Error) {
-    switch failure as? ClientFailure {
+    switch failure as? ClientError {
     case .declined(reason: "")?: self.init(reason: "the members have declined it")
     case .refuted(let reason)?: self.init(verdict: "refuted", reason: "the members say: \(reason)")
     default: self.init(reason: "\(failure)")

@@ -7,9 +7,9 @@ import WitanText
 
 /// Tries claims on this machine, because the deposit for one that the members refuse is lost.
 struct ClaimTrial {
-  typealias Objection = ClaimSubmission.Objection
-  typealias Finding = (name: String, result: Result<SignedClaim, Objection>)
-  private typealias Candidate = (name: String, claim: Result<Claim, Objection>)
+  typealias UnprovedClaimError = ClaimSubmission.UnprovedClaimError
+  typealias Finding = (name: String, result: Result<SignedClaim, UnprovedClaimError>)
+  private typealias Candidate = (name: String, claim: Result<Claim, UnprovedClaimError>)
 
   private let parameters: Parameters
   /// The budget of claims that don't set their own.
@@ -29,7 +29,7 @@ struct ClaimTrial {
     self.author = author
     self.chain = chain
     guard self.budget <= highestBudget else {
-      throw Diagnostic(
+      throw WitanError(
         "--budget exceeds the network's claim-budget", remedy: "give at most \(highestBudget)")
     }
   }
@@ -56,7 +56,9 @@ struct ClaimTrial {
   }
 
   /// Prefers the smaller claim, unless the judge can't prove it.
-  private func judge(_ claims: [Claim], orSmaller smaller: [Claim?]) -> [Result<Claim, Objection>] {
+  private func judge(_ claims: [Claim], orSmaller smaller: [Claim?]) -> [Result<
+    Claim, UnprovedClaimError
+  >] {
     var chosen = zip(smaller, claims).map { $0 ?? $1 }
     var rulings = pool.rulings(on: chosen)
     let failed = claims.indices.filter { smaller[$0] != nil && !rulings[$0].isProved }
@@ -64,41 +66,44 @@ struct ClaimTrial {
       chosen[index] = claims[index]
       rulings[index] = ruling
     }
-    return zip(chosen, rulings).map { $1.isProved ? .success($0) : .failure(Objection($1.outcome)) }
+    return zip(chosen, rulings).map {
+      $1.isProved ? .success($0) : .failure(UnprovedClaimError($1.outcome))
+    }
   }
 
   private func read(_ path: String) throws -> [Candidate] {
-    let claims: [Result<GivenClaim, GivenClaim.Unreadable>]
+    let claims: [Result<GivenClaim, GivenClaim.UnreadableScriptError>]
     do {
       claims = try GivenClaim.read(path, budget: budget)
-    } catch let error as Diagnostic {
-      return [(path, .failure(Objection(reason: error.problem)))]
+    } catch let error as WitanError {
+      return [(path, .failure(UnprovedClaimError(reason: error.problem)))]
     }
     return try claims.map { claim -> Candidate in
       switch claim {
       case .success(let given): (given.name, try completed(given))
-      case .failure(let error): (error.name, .failure(Objection(reason: error.fault)))
+      case .failure(let error): (error.name, .failure(UnprovedClaimError(reason: error.problem)))
       }
     }
   }
 
-  private func completed(_ given: GivenClaim) throws -> Result<Claim, Objection> {
+  private func completed(_ given: GivenClaim) throws -> Result<Claim, UnprovedClaimError> {
     guard given.file.claim.budget <= highestBudget else {
       return .failure(
-        Objection(reason: "its budget exceeds the network's claim-budget of \(highestBudget)"))
+        UnprovedClaimError(
+          reason: "its budget exceeds the network's claim-budget of \(highestBudget)"))
     }
     switch try given.completed(by: pool) {
-    case .ruling(let ruling): return .failure(Objection(ruling.outcome))
+    case .ruling(let ruling): return .failure(UnprovedClaimError(ruling.outcome))
     case .claim(let claim): return .success(claim)
     }
   }
 
-  private func signed(_ claim: Claim) -> Result<SignedClaim, Objection> {
+  private func signed(_ claim: Claim) -> Result<SignedClaim, UnprovedClaimError> {
     let signed = SignedClaim(claim, author: author, chain: chain)
     let size = Request.footprint(of: [LedgerOperation.prove(signed).encoded])
     let limit = parameters.requestByteLimit
     guard size > limit else { return .success(signed) }
     let reason = "it needs \(size) bytes, and the network's request-byte-limit is \(limit)"
-    return .failure(Objection(reason: reason))
+    return .failure(UnprovedClaimError(reason: reason))
   }
 }

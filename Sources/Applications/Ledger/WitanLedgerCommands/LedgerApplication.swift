@@ -79,4 +79,4 @@ package enum LedgerApplication: NodeApplication {
   }
 }
 
-extension LedgerRefusal: ApplicationRefusal {}
+extension LedgerError: ApplicationRefusal {}

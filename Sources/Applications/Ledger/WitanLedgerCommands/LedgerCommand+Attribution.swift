@@ -38,11 +38,11 @@ extension LedgerCommand {
   ) { options, given, output in
     try given.expect(LedgerApplication.self)
     guard options.member != nil else {
-      throw Diagnostic("--member is missing", remedy: "give the key file of the member that signs")
+      throw WitanError("--member is missing", remedy: "give the key file of the member that signs")
     }
     let claims = try GivenClaim.readValid(options.claim ?? "", budget: Claim.defaultBudget)
     guard claims.count == 1 else {
-      throw Diagnostic(
+      throw WitanError(
         "it has \(claims.count) claims", remedy: "give a file with one", in: options.claim ?? "")
     }
     let secret = try ClientOptions(key: options.member).secret()
@@ -59,18 +59,18 @@ extension LedgerCommand {
     let message = LedgerOperation.attribution(
       theorem: theorem, ring: ring, chain: client.genesis.digest)
     guard let signature = RingSignature(message, by: secret, in: keys, scope: ring) else {
-      throw Diagnostic("these keys are no ring", remedy: "give --other for 2 to 99 further keys")
+      throw WitanError("these keys are no ring", remedy: "give --other for 2 to 99 further keys")
     }
     let own = try network.secret().publicKey
     try network.wait {
       // The fee would be kept after these refusals.
       guard let known = try await client[.theorem(theorem)].theorem else {
-        throw LedgerRefusal.unproved
+        throw LedgerError.unproved
       }
-      guard known.author == own else { throw LedgerRefusal.notAuthor }
-      guard known.ghost == nil else { throw LedgerRefusal.attributed }
+      guard known.author == own else { throw LedgerError.notAuthor }
+      guard known.ghost == nil else { throw LedgerError.attributed }
       guard try await client[.ringTag(ring: ring, tag: signature.tag)] == nil else {
-        throw LedgerRefusal.acted
+        throw LedgerError.acted
       }
       if try await client[.ring(ring)] == nil { try await client.submit(.formRing(keys)) }
       try await client.submit(.attribute(theorem: theorem, ring: ring, signature: signature))

@@ -42,7 +42,7 @@ extension LedgerCommand {
     [amount(isRequired: false), validator], example: "--validator node.key"
   ) { options, client, _ in
     guard let known = try await client.validator(with: options.subject) else {
-      throw LedgerRefusal.unknownValidator
+      throw LedgerError.unknownValidator
     }
     let isDue = known.leaving.contains { $0.due.map { $0 <= SystemClock.timeOfDay } == true }
     let amount = options.amount ?? (isDue ? 0 : known.stake)

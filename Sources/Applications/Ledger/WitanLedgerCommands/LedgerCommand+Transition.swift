@@ -39,12 +39,12 @@ extension LedgerCommand {
     let transition = try StateTransition(
       height: later.block, from: earlier.ledger.state, to: later.ledger.state, chain: chain)
     guard transition.after == later.ledger.root else {
-      throw Diagnostic(
+      throw WitanError(
         "the ledger stores its state in runs, so no transition leads to its certified root",
         remedy: "create ledgers that need transitions without setting delta-threshold")
     }
     guard earlier.block <= later.block, (try? transition.check(on: chain)) != nil else {
-      throw Diagnostic(
+      throw WitanError(
         "the second state doesn't follow the first",
         remedy: "give folders of one ledger, the earlier one first")
     }

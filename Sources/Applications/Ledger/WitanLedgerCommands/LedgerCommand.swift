@@ -93,7 +93,7 @@ package enum LedgerCommand {
       return try await client.facts(of: vote.culprit)
     }
     guard let evidence = try? Evidence(decoding: encoded) else {
-      throw Diagnostic(
+      throw WitanError(
         "it isn't evidence", remedy: "give a proof from node_getEvidence", in: options.subject ?? ""
       )
     }
@@ -141,7 +141,7 @@ extension ApplicationClient<Ledger.Rules> {
 
   func requireAccount(of key: PublicKey) async throws {
     guard try await self[.account(key)] == nil else { return }
-    throw Diagnostic(
+    throw WitanError(
       "the key \(key.hex) has no tokens", remedy: "send it some with witan ledger transfer")
   }
 
@@ -164,9 +164,9 @@ extension ApplicationClient<Ledger.Rules> {
 extension ValueKind where Value == Amount {
   package static let tokens = ValueKind(
     placeholder: "TOKENS",
-    parse: { (text) throws(Diagnostic) in
+    parse: { (text) throws(WitanError) in
       guard let amount = Amount(text), amount > 0 else {
-        throw Diagnostic(
+        throw WitanError(
           "isn't an amount", remedy: "give a positive one with up to six decimals, like 2.5")
       }
       return amount

@@ -76,7 +76,7 @@ struct LedgerReport {
     if let transition = try? StateTransition(decoding: bytes) {
       try transition.check(on: chain)
       if let root, root != transition.after {
-        throw TransitionFault.wrongRoot(claimed: root, found: transition.after)
+        throw TransitionError.wrongRoot(claimed: root, found: transition.after)
       }
       output.note("compare both roots with certified ones")
       return transition.facts
@@ -109,14 +109,14 @@ extension Ledger {
   static func certified(in folder: String) throws -> (ledger: Ledger, block: SequenceNumber) {
     let source = try DataFolder(folder).readSource(includingDistrusted: false)
     guard let summary = Journal.Recovery(source.records).foundation?.summary else {
-      throw Diagnostic(
+      throw WitanError(
         "it has no certified state yet", remedy: "ask the network with --cluster", in: folder)
     }
     guard
       let ledger = try? Ledger(state: StateMap(root: summary.applicationRoot, in: source.pages)),
       (try? ledger.audit().holdings) == 0
     else {
-      throw Diagnostic(
+      throw WitanError(
         "its state is damaged, or isn't a ledger", remedy: "give another node's folder", in: folder)
     }
     return (ledger, summary.sequence)

@@ -8,7 +8,7 @@ import WitanText
 struct SubmissionReport {
   let entries: [ClaimSubmission.Entry]
   /// The claims that have failed on this machine.
-  let unfit: [(name: String, objection: ClaimSubmission.Objection)]
+  let unfit: [(name: String, objection: ClaimSubmission.UnprovedClaimError)]
   let fees: Fees
 
   var isAllProved: Bool { unfit.isEmpty && entries.allSatisfy { $0.receipt != nil } }
@@ -32,7 +32,8 @@ struct SubmissionReport {
   }
 
   private func row(
-    _ name: String, _ entry: ClaimSubmission.Entry?, _ objection: ClaimSubmission.Objection?
+    _ name: String, _ entry: ClaimSubmission.Entry?,
+    _ objection: ClaimSubmission.UnprovedClaimError?
   ) -> [Fact] {
     let receipt = entry?.receipt
     let settled = entry?.settlement?.claim

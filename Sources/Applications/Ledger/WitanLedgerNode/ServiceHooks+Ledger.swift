@@ -51,7 +51,7 @@ extension NodeService<Ledger.Rules> {
       )
     }
     guard let state else {
-      throw RPCFailure.unavailable("this node has no certified state yet; leave out certified")
+      throw RPCError.unavailable("this node has no certified state yet; leave out certified")
     }
     let shown = try LedgerProof(of: key, in: state)
     let proof: JSON = [
@@ -81,7 +81,7 @@ extension NodeService<Ledger.Rules> {
       returns: ["value": .optional(.encoded), "proof": Self.proof], needsToken: false
     ) { [self] arguments in
       guard let key = try? StateKey(decoding: arguments.bytes("key")) else {
-        throw RPCFailure.parameters("key isn't an encoded StateKey")
+        throw RPCError.parameters("key isn't an encoded StateKey")
       }
       let (record, proof) = try read(key, arguments)
       return ["value": .optional(record) { .hex($0.encoded) }, "proof": proof]

@@ -15,7 +15,7 @@ extension Catalogue {
 
 extension Scenario {
   /// Parses a text that names a built-in application, or none.
-  public init(parsing text: String) throws(Diagnostic) {
+  public init(parsing text: String) throws(WitanError) {
     try self.init(parsing: text, in: .builtIn)
   }
 

@@ -21,7 +21,7 @@ package struct SimulatedAdjudicator: Adjudicator {
 
   private func ruling(on claim: Claim) -> Ruling {
     let script: Script
-    do throws(ScriptRefusal) { script = try Script(claim.script) } catch {
+    do throws(ScriptError) { script = try Script(claim.script) } catch {
       return Ruling(.rejected(.script(error.description)))
     }
     let resources = 1_000 + UInt64(claim.digest.bytes[0]) * 100

@@ -18,7 +18,7 @@ final class ClusterStress {
     guard options.page == nil, options.sequencers.allSatisfy((4...64).contains),
       options.provers.allSatisfy((2...64).contains)
     else {
-      throw Diagnostic(
+      throw WitanError(
         "these options don't fit --cluster",
         remedy: "give 4 to 64 sequencers, 2 to 64 provers, and no --out")
     }
@@ -179,7 +179,7 @@ final class ClusterStress {
       }
       SystemClock.sleep(for: .milliseconds(50))
     }
-    throw Diagnostic.environment(
+    throw WitanError.environment(
       "\(figure) hasn't reached \(number)",
       remedy: "see the logs in \(folder.path.quotedPath); a slot holds 400 transactions")
   }

@@ -10,12 +10,12 @@ struct FernetOptions: Sendable {
   var traces = false
 
   /// Throws if the settings contradict each other.
-  func scenario() throws(Diagnostic) -> FernetScenario {
+  func scenario() throws(WitanError) -> FernetScenario {
     var scenario = FernetScenario()
     for change in changes { try change.apply(to: &scenario) }
     guard let flaw = scenario.flaw else { return scenario }
     let given = changes.filter { flaw.subject.contains($0.name) }.map(\.spelling)
-    throw Diagnostic("\(given.joined(separator: " ")): \(flaw.problem)", remedy: flaw.remedy)
+    throw WitanError("\(given.joined(separator: " ")): \(flaw.problem)", remedy: flaw.remedy)
   }
 
   static let parameters: [Parameter<FernetOptions>] =

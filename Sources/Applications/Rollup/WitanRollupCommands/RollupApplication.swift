@@ -21,11 +21,11 @@ extension RollupGenesis {
   /// The rollup whose L1 has this genesis.
   package init(in genesis: Genesis) throws {
     guard genesis.applicationName == L1.settings.name else {
-      throw Diagnostic(
+      throw WitanError(
         "the network isn't the L1 of a rollup", remedy: "create one with --application rollup")
     }
     self = try CBOR.decode(Self.self, from: genesis.applicationData)
   }
 }
 
-extension ContractRefusal: ApplicationRefusal {}
+extension ContractError: ApplicationRefusal {}

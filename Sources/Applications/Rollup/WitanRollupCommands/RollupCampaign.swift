@@ -32,7 +32,7 @@ package struct RollupCampaign: Sendable {
       done += 1
       guard case .failure(let error) = result else { return true }
       output.warning("seed \(seed): \(error)")
-      code = (error as? ValidatorNetwork.Violation)?.isSafety == false ? .liveness : .safety
+      code = (error as? ValidatorNetwork.ViolationError)?.isSafety == false ? .liveness : .safety
       return false
     }
     output.show([

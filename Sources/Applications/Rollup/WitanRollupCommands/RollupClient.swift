@@ -60,7 +60,7 @@ struct RollupClient: Sendable {
           .array?.first?.string, reason != "known" || !isSent
       {
         let problem = reason == "known" ? "an equal one has just used its nonce" : reason.harmless
-        throw Diagnostic(
+        throw WitanError(
           "the transaction was refused: \(problem)", remedy: "see witan rollup status KEY")
       }
       isSent = true
@@ -78,7 +78,7 @@ struct RollupClient: Sendable {
       if reached == chains.count { return .success }
       SystemClock.sleep(for: .milliseconds(100))
     }
-    throw Diagnostic.environment(
+    throw WitanError.environment(
       "transaction \(digest.text) isn't \(chains[reached]) yet, and still may be",
       remedy: "see witan rollup status before you pay again")
   }
@@ -122,11 +122,11 @@ struct RollupClient: Sendable {
       try network.cluster.map {
         try TextFile.read("\($0)/validators", limit: 1 << 16).split(separator: "\n")
       } ?? []
-    var failure = Diagnostic("--cluster is missing", remedy: "give it, or a validator's --rpc")
+    var failure = WitanError("--cluster is missing", remedy: "give it, or a validator's --rpc")
     for validator in try validators + urls.map({ try RPCClient(url: String($0)) }) {
       do { return try validator.call(method, parameters) } catch {
         failure =
-          error as? Diagnostic
+          error as? WitanError
           ?? .environment(
             "\(validator) answered: \("\(error)".harmless)",
             remedy: "give a validator that has synced")

@@ -9,7 +9,7 @@ struct RollupOptions: Sendable {
   var events: String?
 
   /// Throws if the settings contradict each other.
-  func scenario() throws(Diagnostic) -> RollupScenario {
+  func scenario() throws(WitanError) -> RollupScenario {
     var scenario = cluster.scenario
     for change in changes { try change.apply(to: &scenario) }
     // The default committee is no larger than the number of validators.
@@ -22,7 +22,7 @@ struct RollupOptions: Sendable {
     if let flaw = scenario.flaw {
       let given = changes.filter { flaw.subject.contains($0.name) }.map(\.spelling)
       let subject = given.isEmpty ? "--preset \(cluster.rawValue)" : given.joined(separator: " ")
-      throw Diagnostic("\(subject): \(flaw.problem)", remedy: flaw.remedy)
+      throw WitanError("\(subject): \(flaw.problem)", remedy: flaw.remedy)
     }
     return scenario
   }

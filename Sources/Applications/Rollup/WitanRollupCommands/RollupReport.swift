@@ -54,7 +54,7 @@ package struct RollupReport {
     for limit in limits { output.line("limited: \(limit)") }
   }
 
-  private var refusals: [(key: ContractRefusal, count: Int)] {
+  private var refusals: [(key: ContractError, count: Int)] {
     metrics.refusals.sorted { $0.key.rawValue < $1.key.rawValue }.map { ($0.key, $0.value) }
   }
 

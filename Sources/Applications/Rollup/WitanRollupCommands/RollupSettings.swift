@@ -26,7 +26,7 @@ package struct RollupSettings: Hashable, Sendable {
     from draft: GenesisDraft, owner: PublicKey, validators: [PublicKey]
   ) throws -> Genesis {
     guard !validators.isEmpty else {
-      throw Diagnostic("--validators is missing", remedy: "give keys from witan keygen")
+      throw WitanError("--validators is missing", remedy: "give keys from witan keygen")
     }
     var genesis = RollupGenesis(owner: owner, validators: validators)
     genesis.start = Micros(SystemClock.timeOfDay)

@@ -86,14 +86,14 @@ private struct RollupSimulator: Simulator {
     }
   }
 
-  private func checkModels(of experiment: Experiment) throws(Diagnostic) {
+  private func checkModels(of experiment: Experiment) throws(WitanError) {
     for (index, name) in experiment.slashing.enumerated() {
       let path = ["slashing", "\(index)"]
       guard !experiment.slashing[..<index].contains(name) else {
-        throw Diagnostic(path, "is there twice", remedy: "leave one out")
+        throw WitanError(path, "is there twice", remedy: "leave one out")
       }
-      do throws(Diagnostic) { try SlashingCommand.check(name) } catch {
-        throw Diagnostic(path, error.problem, remedy: error.remedy)
+      do throws(WitanError) { try SlashingCommand.check(name) } catch {
+        throw WitanError(path, error.problem, remedy: error.remedy)
       }
     }
   }

@@ -127,7 +127,7 @@ enum StressCommand {
             scenario.tps = options.tps
             scenario.epochs = options.epochs
             strain.apply(to: &scenario)
-            if let flaw = scenario.flaw { throw Diagnostic(flaw.problem, remedy: flaw.remedy) }
+            if let flaw = scenario.flaw { throw WitanError(flaw.problem, remedy: flaw.remedy) }
             let report = try RollupCommand.run(scenario, events: nil, output: output)
             outcomes.append(Outcome(strain: strain, report: report))
             output.record(outcomes[outcomes.count - 1].facts.json)

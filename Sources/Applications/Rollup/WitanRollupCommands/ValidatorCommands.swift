@@ -60,7 +60,7 @@ enum ValidatorCommands {
     ]
   ) { options, network, output in
     guard network.key != nil else {
-      throw Diagnostic("--key is missing", remedy: "give the validator's key file")
+      throw WitanError("--key is missing", remedy: "give the validator's key file")
     }
     var signals = Signals()
     var configuration = options.node
@@ -101,7 +101,7 @@ enum ValidatorCommands {
     let http = try options.service.configuration(
       at: options.service.http ?? Address(host: "127.0.0.1", port: 8_800))
     guard http.token != nil else {
-      throw Diagnostic("--token-file is missing", remedy: "give the token that its validators send")
+      throw WitanError("--token-file is missing", remedy: "give the token that its validators send")
     }
     witan_ignore_broken_pipes()
     let genesis = try RollupGenesis(in: network.genesisAlone())
@@ -120,7 +120,7 @@ enum ValidatorCommands {
     change("stake", "stake up to 15,000 tokens, and queue to be a validator", isGoverned: false) {
       key, l1 in
       guard let account = try await l1.read(L1.accounts[key]) else {
-        throw ContractRefusal.insufficient
+        throw ContractError.insufficient
       }
       let amount = try min(RollupGenesis.stake, account.balance.plus(account.claimable))
       return (account.claimable > 0 ? [.pullRewards] : []) + [.stake(key, amount)]

@@ -64,7 +64,7 @@ public final class ProverNode: Sendable {
       do {
         let call = try call(Epoch(arguments["epoch"].unsigned ?? 0), arguments.bytes("header"))
         return .list(try prover.withLock { try $0.handle(call) }) { .hex($0.encoded) }
-      } catch { throw RPCFailure.parameters("the prover refuses the call: \(error)") }
+      } catch { throw RPCError.parameters("the prover refuses the call: \(error)") }
     }
   }
 

@@ -25,7 +25,7 @@ extension ServiceHooks<L1> {
 extension NodeService<L1> {
   private func latestContracts() throws -> Contracts {
     guard let contracts = try inspect({ Contracts($0.application) }) else {
-      throw RPCFailure.unavailable("the node has no contracts")
+      throw RPCError.unavailable("the node has no contracts")
     }
     return contracts
   }

@@ -14,7 +14,7 @@ extension ValidatorNode {
   /// An earlier state would give wrong balances and nonces.
   private func synced<Value: Sendable>(_ body: (inout State) -> Value) throws -> Value {
     if let value = state.withLock({ $0.validator.isSynced ? body(&$0) : nil }) { return value }
-    throw RPCFailure.unavailable("the validator is syncing from L1")
+    throw RPCError.unavailable("the validator is syncing from L1")
   }
 
   private var getStatus: RPCMethod {

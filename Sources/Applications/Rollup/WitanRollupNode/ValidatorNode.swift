@@ -68,7 +68,7 @@ public final class ValidatorNode: Sendable {
   public func run() async throws {
     let status = try await l1.ask(key.publicKey)
     guard let id = status.stake?.id else {
-      throw Diagnostic(
+      throw WitanError(
         "the key \(key.publicKey.hex) has no stake on L1", remedy: "call witan rollup stake first")
     }
     if let chain = try await follower.restore() {

@@ -23,7 +23,7 @@ struct L1Transaction: Sendable {
 
 struct L1Outcome: Sendable {
   let transaction: L1Transaction
-  let result: Result<[ContractEvent], ContractRefusal>
+  let result: Result<[ContractEvent], ContractError>
   /// In trillionths of a token.
   let fee: UInt64
 }

@@ -82,11 +82,11 @@ struct ModelledL1: Sendable {
     let price = fees.price
     let size = scenario.transactionSize
     var events: [ContractEvent] = []
-    try chain.append(block) { (contracts) throws(ContractRefusal) in
+    try chain.append(block) { (contracts) throws(ContractError) in
       events = try contracts.begin(block)
       for transaction in transactions {
-        let result: Result<[ContractEvent], ContractRefusal>
-        do throws(ContractRefusal) {
+        let result: Result<[ContractEvent], ContractError>
+        do throws(ContractError) {
           result = .success(
             try contracts.perform(transaction.calls, from: transaction.signer.publicKey))
         } catch { result = .failure(error) }

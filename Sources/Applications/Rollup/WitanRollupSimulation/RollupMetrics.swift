@@ -57,7 +57,7 @@ public struct RollupMetrics: Sendable {
   /// Online validators over all slots.
   public var available = (sum: 0, least: Int.max, most: 0)
   /// Refused L1 calls by rule.
-  public var refusals: [ContractRefusal: Int] = [:]
+  public var refusals: [ContractError: Int] = [:]
   /// L1 blocks dropped by reorganisations.
   public var takenBack = 0
   /// Slots with two blocks of one proposer.

@@ -41,7 +41,7 @@ extension RollupRun {
   }
 
   private mutating func record(
-    _ refusal: ContractRefusal, of outcome: L1Outcome, _ height: UInt64, at now: Micros
+    _ refusal: ContractError, of outcome: L1Outcome, _ height: UInt64, at now: Micros
   ) {
     metrics.refusals[refusal, default: 0] += 1
     let transaction = outcome.transaction

@@ -63,7 +63,7 @@ public struct RollupRun: Sendable {
     guard
       let table = Timetable(slotLength: scenario.slot, slotsPerEpoch: scenario.slotsPerEpoch)
     else {
-      throw Diagnostic(
+      throw WitanError(
         ["slot", "slots-per-epoch"], "there is no time without slots",
         remedy: "give slots of some length, and at least one an epoch")
     }

@@ -21,13 +21,13 @@ extension RollupScenario.MeshSizes: CustomStringConvertible {
   public var description: String { "\(degree),\(low),\(high),\(lazy)" }
 
   /// Parses `8,6,12,6`.
-  init(parsing text: String) throws(Diagnostic) {
+  init(parsing text: String) throws(WitanError) {
     var sizes: [Int] = []
     for part in text.split(separator: ",", omittingEmptySubsequences: false) {
       sizes.append(try Int(parsing: String(part), in: 0...10_000))
     }
     guard sizes.count == 4 else {
-      throw Diagnostic("isn't a mesh", remedy: "give D, D_low, D_high and D_lazy, like 8,6,12,6")
+      throw WitanError("isn't a mesh", remedy: "give D, D_low, D_high and D_lazy, like 8,6,12,6")
     }
     self.init()
     degree = sizes[0]
@@ -41,7 +41,7 @@ extension ValueKind where Value == RollupScenario.MeshSizes {
   static var mesh: ValueKind {
     ValueKind(
       placeholder: "D,LOW,HIGH,LAZY",
-      parse: { (text) throws(Diagnostic) in try RollupScenario.MeshSizes(parsing: text) },
+      parse: { (text) throws(WitanError) in try RollupScenario.MeshSizes(parsing: text) },
       format: { $0.description })
   }
 }

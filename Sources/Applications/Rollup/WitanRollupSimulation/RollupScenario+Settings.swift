@@ -154,10 +154,10 @@ extension ValueKind where Value == (UInt64, UInt64) {
   fileprivate static var load: ValueKind {
     ValueKind(
       placeholder: "N[:BURST]",
-      parse: { (text) throws(Diagnostic) in
+      parse: { (text) throws(WitanError) in
         let parts = text.split(separator: ":", omittingEmptySubsequences: false).map(String.init)
         guard parts.count <= 2 else {
-          throw Diagnostic("has too many parts", remedy: "give it like 10 or 10:5")
+          throw WitanError("has too many parts", remedy: "give it like 10 or 10:5")
         }
         let rate = try UInt64(parsing: parts[0], in: 0...100_000)
         return (rate, parts.count == 2 ? try UInt64(parsing: parts[1], in: 1...1_000) : 1)
@@ -172,7 +172,7 @@ extension ValueKind where Value == RollupScenario.ByProfile<Double> {
     let kind = ValueKind<[Double]>.list(of: .probability, count: 1...3, example: "0.05,0.4,0.6")
     return ValueKind(
       placeholder: "H,L,B",
-      parse: { (text) throws(Diagnostic) in try Value.spread(try kind.parse(text)) },
+      parse: { (text) throws(WitanError) in try Value.spread(try kind.parse(text)) },
       format: { kind.format($0.all) })
   }
 }
@@ -182,7 +182,7 @@ extension ValueKind where Value == RollupScenario.ByProfile<Distribution> {
   fileprivate static var byProfile: ValueKind {
     ValueKind(
       placeholder: "H,L,B",
-      parse: { (text) throws(Diagnostic) in
+      parse: { (text) throws(WitanError) in
         // Distributions contain commas. Each one starts with its name.
         var texts: [String] = []
         for part in text.split(separator: ",", omittingEmptySubsequences: false) {
@@ -201,12 +201,12 @@ extension ValueKind where Value == RollupScenario.ByProfile<Distribution> {
 }
 
 extension RollupScenario.ByProfile {
-  fileprivate static func spread(_ values: [Value]) throws(Diagnostic) -> Self {
+  fileprivate static func spread(_ values: [Value]) throws(WitanError) -> Self {
     switch values.count {
     case 1: return Self(values[0], values[0], values[0])
     case 3: return Self(values[0], values[1], values[2])
     default:
-      throw Diagnostic(
+      throw WitanError(
         "has \(values.count) entries",
         remedy: "give one for all, or three: for honest, lazy and Byzantine")
     }
@@ -218,9 +218,9 @@ extension ValueKind where Value == RollupScenario.Partition {
   fileprivate static var partition: ValueKind {
     ValueKind(
       placeholder: "SPAN:P",
-      parse: { (text) throws(Diagnostic) in
+      parse: { (text) throws(WitanError) in
         guard let colon = text.lastIndex(of: ":") else {
-          throw Diagnostic(
+          throw WitanError(
             "lacks the ':' between its time and its share", remedy: "give it like 60s..180s:0.4")
         }
         let span = try TimeSpan(lasting: String(text[..<colon]))

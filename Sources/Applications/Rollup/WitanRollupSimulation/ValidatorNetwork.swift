@@ -20,7 +20,7 @@ public struct ValidatorNetwork {
   }
 
   /// A broken promise.
-  public struct Violation: Error, CustomStringConvertible {
+  public struct ViolationError: Error, CustomStringConvertible {
     public let isSafety: Bool
     public let description: String
   }
@@ -204,7 +204,8 @@ public struct ValidatorNetwork {
       block == nil || contracts.head.verified <= state.number,
       signers.allSatisfy({ roles[$0] == .invalidBlocks || roles[$0] == .twin })
     else {
-      throw Violation(isSafety: true, description: "the state after block \(state.number) is wrong")
+      throw ViolationError(
+        isSafety: true, description: "the state after block \(state.number) is wrong")
     }
   }
 
@@ -234,7 +235,7 @@ public struct ValidatorNetwork {
       if let index = roles.indices.first(where: {
         network.roles[$0] == .correct && network.blamed.contains(network.genesis.validators[$0])
       }) {
-        throw Violation(
+        throw ViolationError(
           isSafety: true,
           description:
             "validator \(index) is blamed; the roles are \(network.roles.map { "\($0)" })")
@@ -246,7 +247,7 @@ public struct ValidatorNetwork {
         return
       }
     }
-    throw Violation(
+    throw ViolationError(
       isSafety: false,
       description:
         "a payment isn't proven after 120 epochs; the roles are \(network.roles.map { "\($0)" })")

@@ -69,10 +69,10 @@ package struct LoadTest: Sendable {
   ) { options, network, output in
     try network.expect(StoreApplication.self)
     guard !options.fills || options.keys != nil else {
-      throw Diagnostic("--fill needs --keys", remedy: "give the number of keys to write")
+      throw WitanError("--fill needs --keys", remedy: "give the number of keys to write")
     }
     guard options.clients * options.tasks <= 100_000 else {
-      throw Diagnostic(
+      throw WitanError(
         "--clients and --tasks give \(options.clients * options.tasks) tasks",
         remedy: "use at most 100000 in all")
     }
@@ -146,7 +146,7 @@ package struct LoadTest: Sendable {
     ])
     if let error = tally.firstError { output.warning("\(error)") }
     guard tally.operations == 0 else { return .success }
-    throw Diagnostic.environment("no operation was executed", remedy: "see witan client status")
+    throw WitanError.environment("no operation was executed", remedy: "see witan client status")
   }
 
   /// The numbers of the keys in a task's next call.
@@ -191,7 +191,7 @@ package struct LoadTest: Sendable {
         tally.errors += 1
         tally.firstError = tally.firstError ?? error
         // Nothing else would come of it.
-        if case ClientFailure.notSent = error { break }
+        if case ClientError.notSent = error { break }
       }
     }
     return tally

@@ -14,11 +14,11 @@ package enum StoreCommands {
     func keyBytes() throws -> [UInt8] {
       // Invalid bytes of an argument have been replaced, so that different keys would be the same.
       guard key?.unicodeScalars.contains("\u{FFFD}") != true else {
-        throw Diagnostic("the key isn't UTF-8", remedy: "use a client library for binary keys")
+        throw WitanError("the key isn't UTF-8", remedy: "use a client library for binary keys")
       }
       let bytes = Array((key ?? "").utf8)
       guard bytes.count > KeyValueStore.keyLimit else { return bytes }
-      throw Diagnostic(
+      throw WitanError(
         "the key has \(bytes.count) bytes", remedy: "give at most \(KeyValueStore.keyLimit)")
     }
   }

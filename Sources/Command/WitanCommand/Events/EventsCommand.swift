@@ -91,7 +91,7 @@ enum EventsCommand {
     let count =
       if case .simulationStart(let machines) = start.content { machines } else { start.value }
     for node in named where node.rawValue >= count {
-      throw Diagnostic(
+      throw WitanError(
         "it has no validator \(node)", remedy: "give one from 0 to \(max(1, count) - 1)",
         in: file)
     }
@@ -100,6 +100,6 @@ enum EventsCommand {
     while case let events = try reader.next(), !events.isEmpty {
       if events.contains(where: { $0.value == epoch }) { return }
     }
-    throw Diagnostic("it has no epoch \(epoch)", remedy: "leave out --epoch to see all", in: file)
+    throw WitanError("it has no epoch \(epoch)", remedy: "leave out --epoch to see all", in: file)
   }
 }

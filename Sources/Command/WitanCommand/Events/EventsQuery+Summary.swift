@@ -10,7 +10,7 @@ import WitanText
 extension EventsQuery {
   func printSummary() throws {
     guard options.kinds.isEmpty || options.validator == nil else {
-      throw Diagnostic("--kind doesn't go with --validator", remedy: "leave one of them out")
+      throw WitanError("--kind doesn't go with --validator", remedy: "leave one of them out")
     }
     switch (options.node, options.comparison) {
     case (let validator?, let other?): try compare(validator, with: other)

@@ -50,7 +50,7 @@ struct FailedAlarms: Canonical {
     writer.write(bytes: next)
   }
 
-  init(from reader: inout ByteReader) throws(Malformed) {
+  init(from reader: inout ByteReader) throws(FormatError) {
     count = try reader.read()
     budget = try reader.read()
     next = try reader.readBytes("key", limit: StoredAlarm.keyBytes)
@@ -167,7 +167,7 @@ extension ReplicatedApplication {
       output.alarms.append(value)
       block.log?.add(.alarm(.init(bytes: value, type: Alarm.self)), by: alarm.sender)
       return true
-    } catch Aborted.overBudget where !hasWholeBudget {
+    } catch AbortError.overBudget where !hasWholeBudget {
       return nil
     } catch {
       output.alarmFailures.append("\(alarm) has failed in \(activity): \(printable(error))")

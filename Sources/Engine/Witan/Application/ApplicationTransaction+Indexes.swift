@@ -4,7 +4,7 @@
 extension ApplicationTransaction {
   /// Updates the index entries of a row that is about to get this value, or to be deleted (nil).
   /// Call this before the row is changed, because it reads the old value.
-  mutating func updateIndexes(ofRow key: [UInt8], to value: [UInt8]?) throws(Aborted) {
+  mutating func updateIndexes(ofRow key: [UInt8], to value: [UInt8]?) throws(AbortError) {
     guard let table = indexedTables.first(where: { key.starts(with: $0.prefix) }) else { return }
     // Always charge for reading the old row and for writing two entries of each index, even if an
     // entry doesn't change. If the budget, the quota or the times of checkpoints depended on which

@@ -1,6 +1,6 @@
 /// The execution of one request.
 extension ApplicationTransaction {
-  private struct NeedsAnotherRequest: Error {}
+  private struct RequestFullError: Error {}
 
   /// Executes a request, and returns its encoded results. The calls of a shared request run in
   /// order, each as its own transaction. They stop when the reply is full, the budget is used up,
@@ -60,15 +60,15 @@ extension ApplicationTransaction {
           if results.count <= room { results.write(result) }
           count += 1
         }
-        if replyBytes > 0, results.count > room { throw NeedsAnotherRequest() }
+        if replyBytes > 0, results.count > room { throw RequestFullError() }
       }
       return results.bytes
-    } catch is NeedsAnotherRequest {
+    } catch is RequestFullError {
       return nil
     } catch {
       // Earlier calls of this request have used part of the budget, so don't report this call as
       // over budget. The client sends it again, and it fails only if a whole budget isn't enough.
-      if case Aborted.overBudget = error, replyBytes > 0 { return nil }
+      if case AbortError.overBudget = error, replyBytes > 0 { return nil }
       results.reset()
       for _ in 0..<count { results.write(CallResult.rolledBack) }
       results.write(CallResult(error, of: App.Failure.self))
@@ -83,7 +83,7 @@ extension ApplicationTransaction {
       try state.meter.charge(itemsOf: operation)
       let command: App.Command = try CBOR.decodeCall(operation)
       if isUnjudged, (try? application.claims(for: command))?.isEmpty != true {
-        throw NeedsAnotherRequest()
+        throw RequestFullError()
       }
       return CallResult(try application.apply(command, in: &self))
     }
@@ -91,7 +91,7 @@ extension ApplicationTransaction {
     // it, so larger reads would let any client keep them all busy by sending a few bytes.
     let key = try Request.key(readBy: operation, in: epoch)
     let row = try application.read(row: key, for: sender, in: state)
-    guard row.count <= readableBytes else { throw Aborted.tooLarge }
+    guard row.count <= readableBytes else { throw AbortError.tooLarge }
     readableBytes -= row.count
     return .success(row)
   }

@@ -1,7 +1,7 @@
 /// The reads and writes of one command. They take effect together, or not at all. Within a
 /// ``ReplicatedApplication`` its name is `Transaction`.
 ///
-/// Each access succeeds, or throws ``Aborted``, for example when the budget is used up. Don't catch
+/// Each access succeeds, or throws ``AbortError``, for example when the budget is used up. Don't catch
 /// that error: the command is rolled back in any case, and each further access throws it again.
 public struct ApplicationTransaction<App: ReplicatedApplication> {
   /// The key that signed the command.
@@ -107,7 +107,7 @@ public struct ApplicationTransaction<App: ReplicatedApplication> {
     try change(key, to: bytes)
   }
 
-  private func requireLength(of key: [UInt8]) throws(Aborted) {
+  private func requireLength(of key: [UInt8]) throws(AbortError) {
     guard key.count > StateMap.keyLimit else { return }
     throw state.meter.abort(.keyTooLong(table: RowRange(prefix: key).table), at: key)
   }
@@ -206,7 +206,7 @@ public struct ApplicationTransaction<App: ReplicatedApplication> {
 
   var keepsEvents = true
 
-  private func encode(_ value: some Encodable) throws(Aborted) -> [UInt8] {
+  private func encode(_ value: some Encodable) throws(AbortError) -> [UInt8] {
     // Clients get an event nested three levels deep in an ``EventBatch``. Start at that depth, so
     // that the batch can't exceed CBOR's depth limit.
     guard let bytes = try? CBOREncoder.encode(value, depth: 3), bytes.count <= Bounds.rowBytes
@@ -215,7 +215,7 @@ public struct ApplicationTransaction<App: ReplicatedApplication> {
     return bytes
   }
 
-  mutating func put(_ key: [UInt8], _ value: [UInt8]?) throws(Aborted) {
+  mutating func put(_ key: [UInt8], _ value: [UInt8]?) throws(AbortError) {
     try state.meter.chargeWrite(bytes: key.count + (value?.count ?? 0))
     if storageQuota() > 0 {
       try changeStorage(
@@ -232,11 +232,11 @@ public struct ApplicationTransaction<App: ReplicatedApplication> {
 
   /// Counts the change of a row or an alarm against the storage quota, if there is one. `old` and
   /// `new` are its sizes in bytes before and after the change, or nil where it doesn't exist.
-  mutating func changeStorage(from old: Int?, to new: Int?) throws(Aborted) {
+  mutating func changeStorage(from old: Int?, to new: Int?) throws(AbortError) {
     try changeStorage(freeing: old.map(Meter.space) ?? 0, taking: new.map(Meter.space) ?? 0)
   }
 
-  mutating func changeStorage(freeing freed: Int, taking taken: Int) throws(Aborted) {
+  mutating func changeStorage(freeing freed: Int, taking taken: Int) throws(AbortError) {
     let quota = storageQuota()
     guard quota > 0, freed != taken else { return }
     let before: UInt64 = state.map.record(ReservedKey.size()) ?? 0

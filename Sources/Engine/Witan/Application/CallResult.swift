@@ -6,7 +6,7 @@ public enum CallResult: Hashable, Canonical {
   case success([UInt8])
   /// The application's error, as ``CBOR``.
   case failure([UInt8])
-  case aborted(Aborted)
+  case aborted(AbortError)
   /// A later command of the same transaction failed.
   case rolledBack
 
@@ -17,19 +17,20 @@ public enum CallResult: Hashable, Canonical {
 
   init<Failure: Encodable>(_ error: any Error, of _: Failure.Type) {
     self =
-      (error as? Failure).map { CallResult($0) } ?? .aborted(error as? Aborted ?? .undeclaredError)
+      (error as? Failure).map { CallResult($0) }
+      ?? .aborted(error as? AbortError ?? .undeclaredError)
     if case .success(let bytes) = self { self = .failure(bytes) }
   }
 
-  /// The value. Throws the application's error, or ``Aborted``.
+  /// The value. Throws the application's error, or ``AbortError``.
   public func get<Value: Decodable>(or failure: (some Decodable & Error).Type) throws -> Value {
     switch self {
     case .success(let bytes): return try CBOR.decode(from: bytes)
     case .failure(let bytes):
       if let error = try? CBOR.decode(failure, from: bytes) { throw error }
-      throw ClientFailure.unreadableRefusal(bytes)
+      throw ClientError.unreadableRefusal(bytes)
     case .aborted(let error): throw error
-    case .rolledBack: throw Malformed.invalid("result")
+    case .rolledBack: throw FormatError.invalid("result")
     }
   }
 
@@ -55,10 +56,10 @@ public enum CallResult: Hashable, Canonical {
     if let bytes { writer.write(bytes: bytes) }
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     let tag = try reader.readUInt8()
     let bytes = tag < 3 ? try reader.readBytes("bytes of a result", limit: Bounds.replyBytes) : []
-    switch (tag, tag == 2 ? try? CBOR.decode(Aborted.self, from: bytes) : nil) {
+    switch (tag, tag == 2 ? try? CBOR.decode(AbortError.self, from: bytes) : nil) {
     case (0, _): self = .success(bytes)
     case (1, _): self = .failure(bytes)
     case (2, let error?): self = .aborted(error)
@@ -101,8 +102,8 @@ package enum Reading: Hashable, Codable, Sendable {
 
 extension CBOR {
   /// Decodes a client's command or query.
-  static func decodeCall<Value: Decodable>(_ bytes: [UInt8]) throws(Aborted) -> Value {
-    do { return try decodeStrictly(from: bytes) } catch { throw error as? Aborted ?? .malformed }
+  static func decodeCall<Value: Decodable>(_ bytes: [UInt8]) throws(AbortError) -> Value {
+    do { return try decodeStrictly(from: bytes) } catch { throw error as? AbortError ?? .malformed }
   }
 }
 
@@ -121,7 +122,7 @@ extension Request {
 
   /// Extracts the row's key from an operation that reads a row. Throws if the row is private, and
   /// the operation was made for another epoch.
-  static func key(readBy operation: [UInt8], in epoch: Epoch) throws(Aborted) -> [UInt8] {
+  static func key(readBy operation: [UInt8], in epoch: Epoch) throws(AbortError) -> [UInt8] {
     let rest = operation.dropFirst()
     let suffix = suffix(ofRead: rest, in: epoch)
     guard rest.suffix(suffix.count) == suffix[...] else { throw .malformed }

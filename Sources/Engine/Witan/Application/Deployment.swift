@@ -31,7 +31,7 @@ public struct Deployment: Sendable {
   }
 
   /// An error in the declaration of a revision, such as a mismatch with its former revision.
-  public struct InvalidRevision: Error, Hashable, CustomStringConvertible {
+  public struct RevisionError: Error, Hashable, CustomStringConvertible {
     public let description: String
   }
 
@@ -63,7 +63,7 @@ public struct Deployment: Sendable {
   }
 
   /// Continues with an existing state.
-  public init(_ application: some ReplicatedApplication, state: StateMap) throws(InvalidRevision) {
+  public init(_ application: some ReplicatedApplication, state: StateMap) throws(RevisionError) {
     self.init(revisions: try Self.revisions(of: application), state: state)
   }
 
@@ -83,19 +83,19 @@ public struct Deployment: Sendable {
 
   private static func revisions<App: ReplicatedApplication>(
     of application: App
-  ) throws(InvalidRevision) -> [Revision] {
+  ) throws(RevisionError) -> [Revision] {
     let own = App.settings
     let former = App.Former.settings
     let isFirst = App.Former.self == NoApplication.self
     let least = isFirst ? 1 : former.revision + 1
     guard own.revision >= least, own.revision <= UInt32.max else {
-      throw InvalidRevision(
+      throw RevisionError(
         description: "\(App.self) has revision \(own.revision); give its settings revision \(least)"
       )
     }
     guard !isFirst else { return [Revision(application)] }
     if let objection = own.objection(toFollowing: former) {
-      throw InvalidRevision(
+      throw RevisionError(
         description: "\(App.self), which follows \(App.Former.self), \(objection)")
     }
     // A revision inherits nothing, so it must declare each optional function (hook) that its former
@@ -103,7 +103,7 @@ public struct Deployment: Sendable {
     let hooks = application.ownHooks + ["start(in:)"]
     let lost = application.former.ownHooks.filter { !hooks.contains($0) }
     guard lost.isEmpty else {
-      throw InvalidRevision(
+      throw RevisionError(
         description:
           "\(App.self) lacks \(lost.joined(separator: ", ")), which \(App.Former.self) has; a revision inherits nothing, so declare each again"
       )
@@ -150,7 +150,7 @@ public struct Deployment: Sendable {
 
   /// Nil if this program contains the revision that is in effect. Otherwise it says which revision
   /// the program lacks, and so can't execute blocks.
-  package var missingSupport: Outdated? {
+  package var missingSupport: OutdatedProgramError? {
     guard current === Revision.missing else { return nil }
     return revision > settings.revision
       ? .revision(revision, own: settings.revision) : .formerRevision(revision)
@@ -191,7 +191,7 @@ public struct Deployment: Sendable {
       // whose migration was aborted. If it executes that migration's block again, it must record
       // the migration as aborted, as the original program did.
       guard revision == parameters.revision else {
-        throw Outdated.formerRevision(Int(parameters.revision))
+        throw OutdatedProgramError.formerRevision(Int(parameters.revision))
       }
     } catch {
       state.put(ReservedKey.aborted(), parameters.revision.encoded)
@@ -219,7 +219,7 @@ public struct Deployment: Sendable {
       return try block.requests.allSatisfy { try rules.admits($0, in: state) } ? .valid : nil
     }
     return verdict
-      ?? .invalid(InvalidBlock(code: 2, "it contains a request that the application refuses"))
+      ?? .invalid(InvalidBlockError(code: 2, "it contains a request that the application refuses"))
   }
 
   /// The type of the claims; nil if no revision has any.
@@ -239,7 +239,7 @@ public struct Deployment: Sendable {
   public func objection(
     to requests: [Request], under parameters: Parameters = Parameters(),
     judge: (any Provable) -> Ruling = { $0.judgeInThisProcess() }
-  ) -> ClientFailure? {
+  ) -> ClientError? {
     requirement(for: requests, under: parameters).flatMap {
       $0.objection(Rulings(on: $0.judged, by: judge))
     }
@@ -339,17 +339,17 @@ public struct Deployment: Sendable {
       let rows = try RowList(range, limit: limit, in: state.countingPages)
       // Each proof has the list of tables, from which other clients learn the form of the keys.
       if try state.listsTable(of: range) == false, rows.keys.isEmpty {
-        throw Aborted.noTable(name: range.table)
+        throw AbortError.noTable(name: range.table)
       }
       return CallResult(rows, limit: .max).encoded
-    } catch let error as Aborted { return CallResult.aborted(error).encoded }
+    } catch let error as AbortError { return CallResult.aborted(error).encoded }
   }
 
   /// Checks the answer to a certified read, which may come from a Byzantine replica, with nothing
   /// but a certified checkpoint.
   public static func check(
     query: [UInt8], answer: [UInt8], proof: [UInt8], under checkpoint: CheckpointSummary
-  ) throws(Unproved) {
+  ) throws(MerkleProofError) {
     let pages: StateProof
     do { pages = try StateProof(decoding: proof) } catch { throw .malformed(error) }
     let state = StateMap(root: checkpoint.applicationRoot, in: pages.source)

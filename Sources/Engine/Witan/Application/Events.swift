@@ -28,7 +28,7 @@ public struct EventCursor: Hashable, Comparable, Codable, Canonical, LosslessStr
     writer.write(block)
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     number = try reader.read()
     block = try reader.read()
   }
@@ -83,7 +83,7 @@ private struct EventRow: Canonical {
     for event in events { writer.write(bytes: event) }
   }
 
-  init(from reader: inout ByteReader) throws(Malformed) {
+  init(from reader: inout ByteReader) throws(FormatError) {
     last = try reader.read()
     time = try reader.read()
     while reader.remaining > 0 { events.append(try reader.readBytes("event", limit: .max)) }
@@ -133,8 +133,10 @@ extension StateMap {
   ) throws -> EventBatch<Event> {
     let totals = try value(of: ReservedKey.totals()).map { try Totals(decoding: $0) } ?? Totals()
     var batch = EventBatch<Event>(cursor: start ?? totals.latest, latest: totals.latest)
-    guard batch.cursor <= totals.latest else { throw Aborted.unknownCursor }
-    guard batch.cursor >= totals.dropped else { throw Aborted.eventsLost(oldest: totals.dropped) }
+    guard batch.cursor <= totals.latest else { throw AbortError.unknownCursor }
+    guard batch.cursor >= totals.dropped else {
+      throw AbortError.eventsLost(oldest: totals.dropped)
+    }
     var rows = eventRows(after: batch.cursor)
     var size = 0
     while let row = try rows.next().map({ try EventRow(decoding: $0.value) }) {

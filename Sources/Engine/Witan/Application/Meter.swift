@@ -24,7 +24,7 @@ final class Meter {
   // no access lasts beyond one statement.
 
   /// The error that has ended the present call.
-  @exclusivity(unchecked) private var fault: Aborted?
+  @exclusivity(unchecked) private var abortError: AbortError?
   @exclusivity(unchecked) private(set) var cost = 0
   /// The memory that the changes take until the next checkpoint.
   @exclusivity(unchecked) private(set) var changedBytes = 0
@@ -44,8 +44,8 @@ final class Meter {
 
   /// Adds the cost of the application's work. Throws if that exceeds the budget, or if the call was
   /// already aborted.
-  func charge(rows: Int = 1, bytes: Int = 0) throws(Aborted) {
-    if let fault { throw fault }
+  func charge(rows: Int = 1, bytes: Int = 0) throws(AbortError) {
+    if let abortError { throw abortError }
     count(rows: rows, bytes: bytes)
     if cost > budget { throw abort(.overBudget) }
   }
@@ -53,7 +53,7 @@ final class Meter {
   /// Charges for encoding or decoding a value. That work depends on the number of its CBOR items
   /// rather than on its size.
   @inline(__always)
-  func charge(itemsOf encoded: [UInt8]) throws(Aborted) {
+  func charge(itemsOf encoded: [UInt8]) throws(AbortError) {
     guard encoded.count >= Self.unitItems else { return }
     let units = CBOR.countItems(in: encoded) / Self.unitItems
     if units > 0 { try charge(rows: units) }
@@ -62,20 +62,20 @@ final class Meter {
   /// Charges for computation that the application declares. An excessive amount is capped just
   /// above the remaining budget: it still aborts the call, but can neither overflow nor use up the
   /// whole block's budget.
-  func spend(_ units: Int) throws(Aborted) {
+  func spend(_ units: Int) throws(AbortError) {
     try charge(rows: max(0, min(units, min(budget, Int(Int32.max)) + 1 - cost)))
   }
 
-  func chargeWrite(bytes: Int) throws(Aborted) {
+  func chargeWrite(bytes: Int) throws(AbortError) {
     try charge(bytes: bytes)
     changedBytes += Self.space(for: bytes)
   }
 
   /// Ends the present call, and returns the error to throw. Each further charge throws it again.
-  func abort(_ error: Aborted, at row: [UInt8]? = nil) -> Aborted {
-    if fault == nil { failedRow = row }
-    let first = fault ?? error
-    fault = first
+  func abort(_ error: AbortError, at row: [UInt8]? = nil) -> AbortError {
+    if abortError == nil { failedRow = row }
+    let first = abortError ?? error
+    abortError = first
     return first
   }
 
@@ -85,8 +85,8 @@ final class Meter {
   func runCall<Value>(_ body: () throws -> Value) throws -> Value {
     do {
       let value = try body()
-      if let fault { throw fault }
+      if let abortError { throw abortError }
       return value
-    } catch { throw fault.take() ?? error }
+    } catch { throw abortError.take() ?? error }
   }
 }

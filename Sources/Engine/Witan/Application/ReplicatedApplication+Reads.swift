@@ -27,7 +27,7 @@ extension ReplicatedApplication {
   func attestedAnswer(to query: [UInt8], for reader: PublicKey, in state: Snapshot) -> [UInt8]? {
     result(in: state) {
       guard let reading = try? CBOR.decode(Reading.self, from: query) else {
-        throw Aborted.malformed
+        throw AbortError.malformed
       }
       return try read(reading, for: reader, in: state)
     }.encoded
@@ -42,12 +42,12 @@ extension ReplicatedApplication {
   {
     guard !range.isPublic else { return }
     let isAllowed = try state.meter.runCall { try? mayRead(range, by: reader, in: state) }
-    guard isAllowed == true else { throw Aborted.forbidden }
+    guard isAllowed == true else { throw AbortError.forbidden }
   }
 
   /// Throws if the application lists its tables, and the range's table isn't among them. Without
   /// this check, a read with a wrong table name or access would just seem to find no rows.
-  private static func requireTable(of range: RowRange) throws(Aborted) {
+  private static func requireTable(of range: RowRange) throws(AbortError) {
     let tables = settings.tables
     let prefix = range.tablePrefix
     guard tables.isEmpty || tables.contains(where: { $0.prefix == prefix }) else {
@@ -59,7 +59,7 @@ extension ReplicatedApplication {
   /// refused, so that even the smallest budget is enough for one row.
   func read(row key: [UInt8], for reader: PublicKey, in state: Snapshot) throws -> [UInt8] {
     let range = RowRange(start: key, end: key + [0])
-    guard range.isValid, !range.isIndex else { throw Aborted.malformed }
+    guard range.isValid, !range.isIndex else { throw AbortError.malformed }
     try state.meter.charge()
     try requirePermission(for: range, of: reader, in: state)
     // It is safe to ignore an error here: the state counts each page that can't be read, and the
@@ -79,7 +79,7 @@ extension ReplicatedApplication {
     let meter = state.meter
     switch reading {
     case .rows(let range, let limit):
-      guard range.isValid else { throw Aborted.malformed }
+      guard range.isValid else { throw AbortError.malformed }
       try requirePermission(for: range, of: reader, in: state)
       let rows = try RowList(range, limit: limit, in: state.map)
       if rows.keys.isEmpty { try Self.requireTable(of: range) }
@@ -92,7 +92,7 @@ extension ReplicatedApplication {
       meter.count(rows: Int(batch.cursor.number - (cursor ?? batch.cursor).number))
       return CallResult(batch, limit: .max)
     case .query(let bytes):
-      guard bytes.count <= Bounds.rowBytes else { throw Aborted.malformed }
+      guard bytes.count <= Bounds.rowBytes else { throw AbortError.malformed }
       try meter.charge(itemsOf: bytes)
       return CallResult(try answer(CBOR.decodeCall(bytes), for: reader, in: state))
     }

@@ -7,7 +7,7 @@
 //
 // 1. What an application uses: `Table` (a typed, ordered map), `Rows` (ranges and cursors),
 //    `Table+Indexes` (look-ups by a field), `Snapshot` (reading), `ApplicationTransaction`
-//    (writing), `Aborted` (the engine's errors), `BlockInput` (a decided block), `RowRange` (the
+//    (writing), `AbortError` (the engine's errors), `BlockInput` (a decided block), `RowRange` (the
 //    rows that a client asks for).
 // 2. Execution: `Deployment` (an application with its state and revisions, as a host calls it),
 //    `ReplicatedApplication+Execution` (one block), `ApplicationTransaction+Requests` (one
@@ -93,7 +93,7 @@ public protocol ReplicatedApplication: Sendable {
   // MARK: Claims
 
   /// What each replica's solver must prove before the replica votes for a command. If a claim is
-  /// false, or after a throw, the client gets ``ClientFailure/refuted(reason:)``.
+  /// false, or after a throw, the client gets ``ClientError/refuted(reason:)``.
   func claims(for command: Command) throws -> [Obligation]
 
   /// What a whole request needs from the solver, or nil. By default all claims of its commands must

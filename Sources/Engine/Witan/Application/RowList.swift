@@ -70,7 +70,7 @@ struct RowReader {
     // If the range had no entries, check the mark which shows that the index was built. Otherwise a
     // state from before the index existed would prove that no row has the requested value.
     guard try hasFoundEntry || state.value(of: range.prefix) != nil else {
-      throw Aborted.noIndex(table: range.table)
+      throw AbortError.noIndex(table: range.table)
     }
     return nil
   }

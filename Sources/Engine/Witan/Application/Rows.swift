@@ -38,7 +38,7 @@ public struct Rows<Key: OrderedKey & Sendable, Value: Codable & Sendable>: Senda
   /// Decodes a row for a client, which may be older than the row, and ignores unknown fields.
   package func decode(
     _ key: [UInt8], _ value: [UInt8]
-  ) throws(Aborted) -> (key: Key, value: Value) {
+  ) throws(AbortError) -> (key: Key, value: Value) {
     do { return try (decodeKey(key), CBOR.decode(from: value)) } catch {
       throw .unreadable(table: range.table)
     }

@@ -1,6 +1,6 @@
 /// The tables of a ``ReplicatedApplication`` at one moment.
 ///
-/// A read either returns the correct rows, or throws ``Aborted``, for example when the budget is
+/// A read either returns the correct rows, or throws ``AbortError``, for example when the budget is
 /// used up. Don't catch that error: the call has ended, and each further read throws it again.
 public struct Snapshot {
   /// All tables as bytes. Reads of these don't count against any budget.
@@ -52,7 +52,7 @@ public struct Snapshot {
           try meter.charge(rows: row.entry == nil ? 1 : 2, bytes: row.key.count + row.value.count)
           found.append((try rows.decodeKey(row.key), try decode(row.value, of: row.key)))
         }
-      } catch { throw meter.abort(error as? Aborted ?? .unreadable(table: rows.range.table)) }
+      } catch { throw meter.abort(error as? AbortError ?? .unreadable(table: rows.range.table)) }
       return found
     }
   }
@@ -80,7 +80,7 @@ public struct Snapshot {
     return try bytes(of: key)
   }
 
-  func requireTable(of key: @autoclosure () -> [UInt8]) throws(Aborted) {
+  func requireTable(of key: @autoclosure () -> [UInt8]) throws(AbortError) {
     guard let prefix = droppedTables.first(where: { key().starts(with: $0) }) else { return }
     throw meter.abort(.noTable(name: RowRange(prefix: prefix).table))
   }
@@ -90,7 +90,7 @@ public struct Snapshot {
   @usableFromInline
   func decode<Value: Codable>(_ bytes: [UInt8], of key: [UInt8]) throws -> Value {
     try meter.charge(itemsOf: bytes)
-    do { return try CBOR.decodeStrictly(Value.self, from: bytes) } catch Aborted.unexpected(
+    do { return try CBOR.decodeStrictly(Value.self, from: bytes) } catch AbortError.unexpected(
       let name)
     {
       // A type may write a field that it doesn't read, such as a constant. Nothing is lost then.
@@ -105,7 +105,7 @@ public struct Snapshot {
   }
 
   /// Reads a row's bytes, and charges only for its size. The caller charges for the access itself.
-  func bytes(of key: [UInt8]) throws(Aborted) -> [UInt8]? {
+  func bytes(of key: [UInt8]) throws(AbortError) -> [UInt8]? {
     let value: [UInt8]?
     do { value = try map.value(of: key) } catch {
       throw meter.abort(.unreadable(table: RowRange(prefix: key).table))

@@ -32,7 +32,7 @@ extension StateMap {
       guard let key = try cursor.next()?.key else { return }
       let row = RowRange(start: key, end: key)
       guard row.table.isEmpty || tables.contains(where: { $0.prefix == row.tablePrefix }) else {
-        throw Deployment.InvalidRevision(
+        throw Deployment.RevisionError(
           description:
             "'\(row.table)' has rows, but isn't among the `tables` of the settings; list it, or delete its rows in `migrate`"
         )

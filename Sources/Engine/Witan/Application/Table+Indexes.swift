@@ -43,7 +43,7 @@ extension Table {
 
   /// The rows in a range of the index on the field at `path`. If the table has no such index, this
   /// names an index that no state contains, so that the read fails with
-  /// ``Aborted/noIndex(table:)``.
+  /// ``AbortError/noIndex(table:)``.
   private func rows(by path: AnyKeyPath, _ range: (_ prefix: [UInt8]) -> RowRange) -> Rows<
     Key, Value
   > {

@@ -32,7 +32,7 @@ public struct TableLayout: Sendable {
   public var access: Access { RowRange(prefix: prefix).isPublic ? .public : .private }
 
   /// The keys of a row's entries in all indexes.
-  package func entries(ofRow key: [UInt8], with bytes: [UInt8]?) throws(Aborted) -> [[UInt8]] {
+  package func entries(ofRow key: [UInt8], with bytes: [UInt8]?) throws(AbortError) -> [[UInt8]] {
     guard let bytes else { return [] }
     guard let value = try? CBOR.decode(valueType, from: bytes) else {
       throw .unreadable(table: name)

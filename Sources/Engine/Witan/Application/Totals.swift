@@ -49,7 +49,7 @@ struct Totals: Canonical {
     writer.write(salt)
   }
 
-  init(from reader: inout ByteReader) throws(Malformed) {
+  init(from reader: inout ByteReader) throws(FormatError) {
     latest = try reader.read()
     dropped = try reader.read()
     alarms = try reader.read()

@@ -15,7 +15,7 @@ struct OpenBlock: Sendable {
   private(set) var verdict: Verdict?
 
   private static let refusal = Verdict.invalid(
-    InvalidBlock(code: 3, "it contains a claim that isn't proved"))
+    InvalidBlockError(code: 3, "it contains a claim that isn't proved"))
 
   init(
     _ block: Block, requests: [(digest: Digest, requirement: ProofRequirement)], known: Rulings,

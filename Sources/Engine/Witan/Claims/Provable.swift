@@ -64,7 +64,7 @@ public struct ProofRequirement: Sendable {
   }
 
   /// The client's error if these rulings don't meet the requirement.
-  public func objection(_ rulings: Rulings) -> ClientFailure? {
+  public func objection(_ rulings: Rulings) -> ClientError? {
     switch finding(under: rulings) {
     case .proved: nil
     case .refused(let reason, isFinal: true): .refuted(reason: reason)

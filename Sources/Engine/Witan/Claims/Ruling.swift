@@ -148,8 +148,8 @@ extension Ruling: Canonical {
     writer.write(bytes: Array(clipped(text).utf8))
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
-    func text() throws(Malformed) -> String {
+  public init(from reader: inout ByteReader) throws(FormatError) {
+    func text() throws(FormatError) -> String {
       let bytes = try reader.readBytes("bytes of a ruling's text", limit: Self.textBytes)
       guard let text = String(validating: bytes, as: UTF8.self) else {
         throw .invalid("ruling's text")

@@ -88,7 +88,7 @@ package struct Audit: Sendable {
 
   package mutating func add(_ certificate: CommitCertificate) {
     add(certificate.commits, to: certificate.statement)
-    if !decisions.contains(certificate), verifier.fault(of: certificate) == nil {
+    if !decisions.contains(certificate), verifier.validationError(of: certificate) == nil {
       decisions.append(certificate)
     }
   }

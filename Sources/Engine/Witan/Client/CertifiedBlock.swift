@@ -22,7 +22,7 @@ package struct CertifiedBlock: Equatable, Sendable, Canonical {
     writer.write(lineage)
   }
 
-  package init(from reader: inout ByteReader) throws(Malformed) {
+  package init(from reader: inout ByteReader) throws(FormatError) {
     try reader.readVersion()
     certificate = try reader.read()
     header = try reader.read()

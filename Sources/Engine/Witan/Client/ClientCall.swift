@@ -127,7 +127,7 @@ public struct CallOutcome: Equatable, Sendable {
     if case .receipt(let receipt) = evidence { receipt } else { nil }
   }
 
-  /// The decoded results. Throws the application's error, ``Aborted``, or ``ClientFailure``.
+  /// The decoded results. Throws the application's error, ``AbortError``, or ``ClientError``.
   public func values<Value: Decodable>(
     or failure: (some Decodable & Error).Type
   ) throws -> [Value] {
@@ -141,7 +141,7 @@ public struct CallOutcome: Equatable, Sendable {
   /// The decoded result of a call that has only one. Throws the same errors as `values(or:)`.
   public func value<Value: Decodable>(or failure: (some Decodable & Error).Type) throws -> Value {
     guard let result = results.first(where: { $0 != .rolledBack }) else {
-      throw ClientFailure.unknown
+      throw ClientError.unknown
     }
     return try decode(result, or: failure)
   }
@@ -151,7 +151,7 @@ public struct CallOutcome: Equatable, Sendable {
   ) throws -> Value {
     do { return try result.get(or: failure) } catch {
       guard case .success(let bytes) = result else { throw error }
-      throw ClientFailure.unreadableReply(bytes, at: block)
+      throw ClientError.unreadableReply(bytes, at: block)
     }
   }
 

@@ -6,7 +6,7 @@
 //
 // Read the other files in this order:
 //
-// 1. What callers see: `ClientCall` (a call and its outcome), `ClientFailure` (its errors),
+// 1. What callers see: `ClientCall` (a call and its outcome), `ClientError` (its errors),
 //    `ClientSettings`.
 // 2. The protocol: `ClientSession` (states and overview), `ClientSession+Interface` (inputs and
 //    effects), `ClientSession+Requests` (writes), `ClientSession+Reads` (reads and epoch changes),
@@ -60,14 +60,14 @@ public struct ClientEngine: Sendable {
     /// Send a frame to one member. It may be lost.
     indirect case send(Call, to: ReplicaID)
     /// Give the caller its result. Each call ends with exactly one `finished` action.
-    case finished(tag: UInt64, Result<CallOutcome, ClientFailure>)
+    case finished(tag: UInt64, Result<CallOutcome, ClientError>)
     /// The members have changed: connect to the new ones.
     indirect case enteredEpoch(Epoch, Membership)
     /// At least one correct replica has refused the present request as busy. The client keeps
     /// repeating the request, but less often.
     case congested(Refusal)
     /// A replica sent an invalid message, which was ignored.
-    indirect case ignored(ReplicaID, LightClient.Fault)
+    indirect case ignored(ReplicaID, LightClient.VerificationError)
   }
 
   private struct OpenCall: Sendable {
@@ -281,7 +281,7 @@ public struct ClientEngine: Sendable {
     // its calls have ended by then, it never will be, so this call certainly won't run.
     if case .probing = session.phase, requests.isAbandoned { mayRun = false }
     _ = rows.cancel(tag)
-    let unknown: ClientFailure = session.isCongested ? .busy : .unknown
+    let unknown: ClientError = session.isCongested ? .busy : .unknown
     endCall(
       tag, .failure(open.call.isRead ? .unanswered(nil) : mayRun ? unknown : .notSent(.abandoned)))
     if let query = open.query { feed(.abandon(tag: query)) }
@@ -289,7 +289,7 @@ public struct ClientEngine: Sendable {
     if rows.isAbandoned { feed(.abandon(tag: Self.rowsTag)) }
   }
 
-  private mutating func endCall(_ tag: UInt64, _ result: Result<CallOutcome, ClientFailure>) {
+  private mutating func endCall(_ tag: UInt64, _ result: Result<CallOutcome, ClientError>) {
     calls[tag] = nil
     if calls.isEmpty { firstUnansweredQuery = nil }
     timeouts.remove(tag)
@@ -359,7 +359,7 @@ public struct ClientEngine: Sendable {
 
   /// Ends a call, or continues a read whose attempt has ended.
   private mutating func endOrRetry(
-    _ open: OpenCall, _ tag: UInt64, with result: Result<CallOutcome, ClientFailure>
+    _ open: OpenCall, _ tag: UInt64, with result: Result<CallOutcome, ClientError>
   ) {
     guard let strategy = open.strategy else { return endCall(tag, result) }
     switch result {
@@ -396,7 +396,7 @@ public struct ClientEngine: Sendable {
         deliveries = Deliveries()
         actions.append(.enteredEpoch(epoch, members))
       case .congested(let refusal): actions.append(.congested(refusal))
-      case .report(let replica, let fault): actions.append(.ignored(replica, fault))
+      case .report(let replica, let error): actions.append(.ignored(replica, error))
       case .finished: break
       }
     }

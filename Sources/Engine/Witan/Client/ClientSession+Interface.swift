@@ -55,10 +55,10 @@ extension ClientSession {
     /// The members have changed: connect to the new ones.
     case enteredEpoch(Epoch, Membership)
     /// A replica sent an invalid message. It was ignored.
-    case report(ReplicaID, LightClient.Fault)
+    case report(ReplicaID, LightClient.VerificationError)
   }
 
-  package typealias Completion = Result<Success, ClientFailure>
+  package typealias Completion = Result<Success, ClientError>
 
   /// The result of a bundle or a read. `block` is the block that executed the bundle, or the last
   /// block in the state that was read.

@@ -86,7 +86,7 @@ extension ClientSession {
     }
   }
 
-  private func objection(toQuestion question: [UInt8]) -> ClientFailure.Objection? {
+  private func objection(toQuestion question: [UInt8]) -> ClientError.Objection? {
     guard question.count <= Bounds.queryBytes else { return .tooLarge }
 
     let own = reads.contains { $0.isLineage } ? 1 : 0
@@ -364,8 +364,8 @@ extension ClientSession {
     {
       slowMembers.insert(answer.signer)
     }
-    let fault: LightClient.Fault
-    do throws(LightClient.Fault) {
+    let problem: LightClient.VerificationError
+    do throws(LightClient.VerificationError) {
       let bytes = try light.verify(answer, to: query)
       // Reject a state from an earlier epoch than the latest known one. The members may have
       // changed since the read began, and the keys of the former members may have been stolen.
@@ -380,20 +380,20 @@ extension ClientSession {
       finish(readAt: index, .success(result), into: &effects)
       if light.epoch > known { adoptLatestMembers(into: &effects) }
       return
-    } catch { fault = error }
+    } catch { problem = error }
     if light.epoch > known { adoptLatestMembers(into: &effects) }
     guard let index = reads.firstIndex(where: { $0.query.number == query.number }) else { return }
-    if case .ahead = fault, light.epoch > known {
+    if case .ahead = problem, light.epoch > known {
       resendQueryForLatestEpoch(to: answer.signer, at: index, into: &effects)
       return
     }
-    switch fault {
+    switch problem {
     case .refused(let refusal): reads[index].refusal = refusal
     case .tooOld: break
     // The signer is a former member, and its answer has led the session to the epoch of its
     // successors. That is correct behaviour, so don't report it.
     case .answer(.notMember) where light.epoch > known: break
-    default: effects.append(.report(answer.signer, fault))
+    default: effects.append(.report(answer.signer, problem))
     }
     // Move on to the next member only if the unusable answer came from the member that was asked.
     // Any replica can send an unsolicited answer, and could otherwise use up the read's attempts.
@@ -444,7 +444,7 @@ extension ClientSession {
     -> Bool
   {
     let known = light.epoch
-    do throws(LightClient.Fault) {
+    do throws(LightClient.VerificationError) {
       try light.follow(answer.body.lineage)
     } catch {
       effects.append(.report(answer.signer, error))

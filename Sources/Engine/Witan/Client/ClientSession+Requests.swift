@@ -30,7 +30,7 @@ extension ClientSession {
     }
   }
 
-  func objection(to operations: [[UInt8]]) -> ClientFailure.Objection? {
+  func objection(to operations: [[UInt8]]) -> ClientError.Objection? {
     guard !operations.isEmpty, operations.allSatisfy({ !$0.isEmpty }) else { return .empty }
     let bytes = Request.footprint(of: operations)
     // Check only the protocol's fixed bounds here. The network's own size limit can change with the
@@ -114,7 +114,7 @@ extension ClientSession {
     if case .requesting(let outstanding) = phase, outstanding.bundle.needsReceipt {
       provedKey = nil
     }
-    do throws(Rejection) {
+    do throws(MessageError) {
       onVerifiedReply(try light.verifier.verify(reply, provedKey: provedKey), into: &effects)
     } catch { effects.append(.report(reply.signer, .answer(error))) }
   }
@@ -211,7 +211,7 @@ extension ClientSession {
   /// The failure to report for a request that a quorum has declined. A faulty member could invent a
   /// reason, or pretend that the refusal is final. Each of these therefore counts only if members
   /// with more than f voting power state it.
-  private func credibleRefusal(in replies: [Reply]) -> ClientFailure {
+  private func credibleRefusal(in replies: [Reply]) -> ClientError {
     func isCredible(_ matches: (ReplyBody) -> Bool) -> Bool {
       members.quorum.includesCorrect(
         members.power(of: replies.filter { matches($0.body) }.map(\.signer)))

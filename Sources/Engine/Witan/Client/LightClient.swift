@@ -67,14 +67,14 @@ public struct LightClient: Sendable {
 
   /// Follows the changes of members. Known changes are skipped. If one isn't valid, none is
   /// applied.
-  public mutating func follow(_ lineage: [EpochChange]) throws(Fault) {
+  public mutating func follow(_ lineage: [EpochChange]) throws(VerificationError) {
     var updated = self
     for change in lineage where change.certificate.summary.epoch > updated.epoch {
       guard !isExpired else { throw .expired(since: trustedAt, period: period) }
       guard change.certificate.epoch == updated.epoch else {
         throw .gap(from: updated.epoch, to: change.certificate.epoch)
       }
-      if let fault = updated.verifier.fault(of: change) { throw .certificate(fault) }
+      if let error = updated.verifier.validationError(of: change) { throw .certificate(error) }
       try updated.record(change.certificate)
       updated.verifier.learn(change)
       updated.lineage.append(change)
@@ -83,22 +83,25 @@ public struct LightClient: Sendable {
   }
 
   /// Checks that a quorum committed to the block with this header.
-  public func verify(_ certificate: CommitCertificate, of header: BlockHeader) throws(Fault) {
+  public func verify(_ certificate: CommitCertificate, of header: BlockHeader)
+    throws(VerificationError)
+  {
     guard certificate.digest == header.digest, certificate.sequence == header.height else {
       throw .otherBlock(certified: certificate.sequence, shown: header.height)
     }
     try trustedTerm(of: certificate.epoch)
-    if let fault = verifier.fault(of: certificate) { throw .certificate(fault) }
+    if let error = verifier.validationError(of: certificate) { throw .certificate(error) }
   }
 
   /// Checks that a block with all its requests was decided.
-  public func verify(_ decision: Decision) throws(Fault) {
+  public func verify(_ decision: Decision) throws(VerificationError) {
     try verify(decision.certificate, of: decision.block.header)
   }
 
   /// Checks that blocks were decided because a later one was: `headers` must lead to the parent of
   /// `last`, in the order of their heights and without gaps.
-  public func verify(_ headers: [BlockHeader], endingIn last: BlockHeader) throws(Fault) {
+  public func verify(_ headers: [BlockHeader], endingIn last: BlockHeader) throws(VerificationError)
+  {
     var child = last
     for header in headers.reversed() {
       guard child.previous == header.digest, child.height == header.height.next else {
@@ -109,9 +112,9 @@ public struct LightClient: Sendable {
   }
 
   /// Checks a certified state, and remembers it if it is the latest.
-  public mutating func verify(_ certificate: CheckpointCertificate) throws(Fault) {
+  public mutating func verify(_ certificate: CheckpointCertificate) throws(VerificationError) {
     try checkEpoch(of: certificate)
-    if let fault = verifier.fault(of: certificate) { throw .certificate(fault) }
+    if let error = verifier.validationError(of: certificate) { throw .certificate(error) }
     try record(certificate)
   }
 
@@ -125,7 +128,7 @@ public struct LightClient: Sendable {
   /// later epoch. In that case, ask again with the epoch that is now known.
   public mutating func verify(
     _ answer: Answer, to query: Query
-  ) throws(Fault) -> [UInt8] {
+  ) throws(VerificationError) -> [UInt8] {
     guard answer.body.query == query.digest else { throw .otherQuestion }
     try follow(answer.body.lineage)
     try trustedTerm(of: answer.statement.epoch)
@@ -156,13 +159,13 @@ public struct LightClient: Sendable {
   /// Throws unless the epoch of a certified state is known and still trusted. The last state of an
   /// epoch is signed by that epoch's members, but names the next epoch. It counts as a state of the
   /// next epoch once that is known, and until then as one of the signers' epoch.
-  private func checkEpoch(of certificate: CheckpointCertificate) throws(Fault) {
+  private func checkEpoch(of certificate: CheckpointCertificate) throws(VerificationError) {
     let next = certificate.summary.epoch
     try trustedTerm(of: next > epoch ? certificate.epoch : next)
   }
 
   @discardableResult
-  func trustedTerm(of epoch: Epoch) throws(Fault) -> Verifier.Term {
+  func trustedTerm(of epoch: Epoch) throws(VerificationError) -> Verifier.Term {
     guard !isExpired else { throw .expired(since: trustedAt, period: period) }
     guard let term = verifier.terms.last(where: { $0.epoch == epoch }) else {
       throw epoch > self.epoch ? .ahead(of: self.epoch, epoch) : .forgotten(epoch)
@@ -176,7 +179,7 @@ public struct LightClient: Sendable {
   /// Remembers a verified certificate if it is the latest. Throws `split` if the latest known
   /// certificate has a different state at the same sequence, which proves that members with more
   /// than f voting power are faulty.
-  private mutating func record(_ certificate: CheckpointCertificate) throws(Fault) {
+  private mutating func record(_ certificate: CheckpointCertificate) throws(VerificationError) {
     if let latest, latest.sequence == certificate.sequence,
       latest.summary.digest != certificate.summary.digest
     {
@@ -191,7 +194,7 @@ public struct LightClient: Sendable {
 
 extension LightClient {
   /// The reason why a light client rejects something.
-  public enum Fault: Error, Equatable, Sendable, CustomStringConvertible {
+  public enum VerificationError: Error, Equatable, Sendable, CustomStringConvertible {
     /// The message or proof belongs to an epoch whose members aren't known yet.
     case ahead(of: Epoch, Epoch)
     /// The message or proof belongs to an old epoch whose members are no longer known or trusted.
@@ -202,7 +205,7 @@ extension LightClient {
     /// The lineage lacks the changes between these epochs.
     case gap(from: Epoch, to: Epoch)
     /// A certificate isn't valid.
-    case certificate(CertificateFault)
+    case certificate(CertificateError)
     /// The certificate is for a different block than the one shown.
     case otherBlock(certified: SequenceNumber, shown: SequenceNumber)
     /// The header below this height isn't the parent of the block there.
@@ -212,11 +215,11 @@ extension LightClient {
     /// The answer is for a different query.
     case otherQuestion
     /// The answer's signature isn't valid, or it contradicts itself.
-    case answer(Rejection)
+    case answer(MessageError)
     /// The replica refused to answer.
     case refused(Refusal)
     /// The proof doesn't show that the certified state gives this result.
-    case unproved(Unproved)
+    case unproved(MerkleProofError)
     /// The certified state is older than requested.
     case tooOld(certified: SequenceNumber, asked: SequenceNumber)
     /// Two different states are certified at the same sequence: the network has forked. An `Audit`
@@ -237,7 +240,7 @@ extension LightClient {
       case .gap(let from, let to):
         "the lineage continues at epoch \(to), but epoch \(from) is the last known one; ask for"
           + " the changes in between"
-      case .certificate(let fault): "invalid certificate: \(fault); ask another replica"
+      case .certificate(let error): "invalid certificate: \(error); ask another replica"
       case .otherBlock(let certified, let shown):
         "the certificate at \(certified) is for another block than the one shown at \(shown)"
       case .brokenChain(let height):

@@ -40,7 +40,7 @@ public struct Receipt: Equatable, Sendable, Canonical {
     writer.write(lineage)
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     try reader.readVersion()
     request = try reader.read()
     sequence = try reader.read()
@@ -62,8 +62,9 @@ extension Receipt {
 
   /// Checks the receipt offline, and returns its call.
   ///
-  /// If the call was refused, this throws the application's error or ``Aborted``, as the client
-  /// did. If the receipt is invalid, or `App` lacks its command, it throws ``LightClient/Fault``.
+  /// If the call was refused, this throws the application's error or ``AbortError``, as the client
+  /// did. If the receipt is invalid, or `App` lacks its command, it throws
+  /// ``LightClient/VerificationError``.
   public func call<App>(
     of _: App.Type, in genesis: Genesis, from checkpoint: TrustedCheckpoint? = nil
   ) throws -> Call<App> {
@@ -71,13 +72,14 @@ extension Receipt {
     var client = LightClient(genesis: genesis, from: checkpoint, timeOfDay: 0)
     try client.verify(self)
     let replies: [App.Reply] = try CallOutcome(results, in: sequence).values(or: App.Failure.self)
-    // Don't pass a decoding error on. It can be an `Aborted`, which would wrongly tell the caller
-    // that the call was refused.
+    // Don't pass a decoding error on. It can be an `AbortError`, which would wrongly tell the
+    // caller that the call was refused.
     let commands = try? request.operations.map {
       try CBOR.decodeStrictly(App.Command.self, from: $0)
     }
     guard let commands else {
-      throw LightClient.Fault.receipt("its call ran, but has a command of another revision")
+      throw LightClient.VerificationError.receipt(
+        "its call ran, but has a command of another revision")
     }
     return Call(sender: request.client, commands: commands, replies: replies, block: sequence)
   }
@@ -89,7 +91,7 @@ extension Receipt {
   /// The results of the receipt's call: either a success for each command, or a list that ends with
   /// the error that rolled the transaction back.
   package var results: [CallResult] {
-    get throws(LightClient.Fault) {
+    get throws(LightClient.VerificationError) {
       guard !isShared else { throw .receipt("it isn't that of a single call") }
       guard case .result(let bytes) = outcome, let all = try? CallResult.all(in: bytes),
         !all.isEmpty
@@ -105,7 +107,7 @@ extension LightClient {
   /// Checks that the request was executed at the receipt's sequence, with its outcome, which may be
   /// a refusal by the application: ``Receipt/call(of:in:from:)`` tells them apart. Follows the
   /// changes of members in the receipt.
-  public mutating func verify(_ receipt: Receipt) throws(Fault) {
+  public mutating func verify(_ receipt: Receipt) throws(VerificationError) {
     guard receipt.outcome.isExecuted else { throw .receipt("the request was refused") }
     guard let epoch = receipt.replies.first?.statement.epoch else {
       throw .receipt("it has no replies")

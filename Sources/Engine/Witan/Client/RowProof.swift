@@ -69,7 +69,7 @@ public struct RowProof: Equatable, Sendable, CodableAsBytes {
   /// The range and the row limit for which the proof was made. Throws if the range's end isn't
   /// after its start, because such a proof would seem to show that there are no rows.
   package var subject: (range: RowRange, limit: Int) {
-    get throws(LightClient.Fault) {
+    get throws(LightClient.VerificationError) {
       guard case .rows(let range, let limit)? = try? CBOR.decode(Reading.self, from: question),
         !range.isEmpty
       else {
@@ -91,11 +91,11 @@ public struct RowProof: Equatable, Sendable, CodableAsBytes {
     guard let answer = try? Deployment.certifiedAnswer(to: asked, in: state),
       state.reader.failures == 0
     else {
-      throw LightClient.Fault.unproved(.incomplete)
+      throw LightClient.VerificationError.unproved(.incomplete)
     }
     let rows: RowList = try CallResult(decoding: answer).get(or: Never.self)
     guard try !rows.keys.isEmpty || state.listsTable(of: range) == true else {
-      throw Aborted.noTable(name: range.table)
+      throw AbortError.noTable(name: range.table)
     }
     return Proved(content: rows, block: summary.sequence, time: summary.timestamp)
   }
@@ -109,7 +109,7 @@ public struct RowProof: Equatable, Sendable, CodableAsBytes {
     writer.write(lineage)
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     try reader.readVersion()
     guard try reader.readBytes("bytes of a mark", limit: Self.mark.count) == Self.mark else {
       throw .invalid("proof of rows")

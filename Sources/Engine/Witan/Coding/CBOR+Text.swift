@@ -7,7 +7,7 @@ extension CBOR {
   ///
   /// The items of a value follow each other without gaps, so this visits them in one pass, without
   /// regard to their nesting.
-  static func checkTexts(in bytes: [UInt8]) throws(Malformed) {
+  static func checkTexts(in bytes: [UInt8]) throws(FormatError) {
     // A combining mark takes at least two bytes in UTF-8, so a string of up to this many bytes
     // can't have too many marks.
     let harmless = 2 * String.markLimit

@@ -36,7 +36,7 @@ public enum CBOR {
   }
 
   /// Like `decode`, but refuses anything that the type doesn't read. For an unknown field, an
-  /// unknown case or a second case, throws ``Aborted/unexpected(name:)``.
+  /// unknown case or a second case, throws ``AbortError/unexpected(name:)``.
   ///
   /// Replicas decode commands this way. A misspelt field would otherwise be dropped without notice.
   public static func decodeStrictly<Value: Decodable>(
@@ -132,7 +132,7 @@ package final class CBORInput {
 
   fileprivate func decode<Value: Decodable>(_ type: Value.Type) throws -> Value {
     let end = try end(ofItemAt: 0)
-    guard end == bytes.count else { throw Malformed.trailingBytes(bytes.count - end) }
+    guard end == bytes.count else { throw FormatError.trailingBytes(bytes.count - end) }
     try CBOR.checkTexts(in: bytes)
     return try CBORDecoder(input: self, offset: 0, depth: 0).decode(type)
   }
@@ -153,11 +153,11 @@ package final class CBORInput {
       open.append((isMap, left - 1))
       if isMap {
         let key = try head(at: offset)
-        guard key.kind == .text else { throw Malformed.invalid("a key") }
+        guard key.kind == .text else { throw FormatError.invalid("a key") }
         offset = key.end + Int(key.argument)
         guard isRead[offset] else { throw unexpected(key.end..<offset) }
       }
-      guard isRead[offset] else { throw Malformed.invalid("a list with further elements") }
+      guard isRead[offset] else { throw FormatError.invalid("a list with further elements") }
       let (kind, argument, end) = try head(at: offset)
       offset = end + (kind == .bytes || kind == .text ? Int(argument) : 0)
       if kind == .map || kind == .list { open.append((kind == .map, argument)) }
@@ -165,12 +165,12 @@ package final class CBORInput {
   }
 
   fileprivate func unexpected(_ key: Range<Int>) -> any Error {
-    Aborted.unexpected(name: String(decoding: bytes[key].prefix(64), as: UTF8.self))
+    AbortError.unexpected(name: String(decoding: bytes[key].prefix(64), as: UTF8.self))
   }
 
   func charge(_ work: Int) throws {
     budget -= work
-    guard budget >= 0 else { throw Malformed.invalid("a value that takes this long to decode") }
+    guard budget >= 0 else { throw FormatError.invalid("a value that takes this long to decode") }
   }
 
   /// Parses the head of the item at an offset: its major type, its argument, and the offset after
@@ -178,26 +178,26 @@ package final class CBORInput {
   @inline(__always)
   package func head(at offset: Int) throws -> (kind: CBOR.Kind, argument: UInt64, end: Int) {
     try charge(1)
-    guard offset < bytes.count else { throw Malformed.truncated }
+    guard offset < bytes.count else { throw FormatError.truncated }
     let first = bytes[offset]
     let kind = CBOR.Kind(rawValue: first >> 5) ?? .tag
     let short = first & 31
     guard kind != .tag, short < 28, kind != .simple || short == 27 || (short > 19 && short < 23)
-    else { throw Malformed.unknownTag(first, of: "value") }
+    else { throw FormatError.unknownTag(first, of: "value") }
     var argument = UInt64(short)
     var end = offset + 1
     if short >= 24 {
       let count = 1 << Int(short - 24)
-      guard count <= bytes.count - end else { throw Malformed.truncated }
+      guard count <= bytes.count - end else { throw FormatError.truncated }
       argument = (end..<end + count).reduce(0) { $0 << 8 | UInt64(bytes[$1]) }
       end += count
       guard kind == .simple || argument >= max(24, 1 << UInt64(4 * count)) else {
-        throw Malformed.notCanonical("a number")
+        throw FormatError.notCanonical("a number")
       }
     }
     switch kind {
     case .bytes, .text, .list, .map:
-      guard argument <= UInt64(bytes.count - end) else { throw Malformed.truncated }
+      guard argument <= UInt64(bytes.count - end) else { throw FormatError.truncated }
     default: break
     }
     return (kind, argument, end)

@@ -11,7 +11,7 @@ struct CBORDecoder: Decoder, SingleValueDecodingContainer {
   func decodeNil() -> Bool { input.bytes[offset] == CBOR.null }
 
   func decode<Value: Decodable>(_ type: Value.Type) throws -> Value {
-    guard depth < CBOR.depthLimit else { throw Malformed.tooDeep }
+    guard depth < CBOR.depthLimit else { throw FormatError.tooDeep }
     if type == PublicKey.self { return try PublicKey.read(from: self) }
     if let type = scalarType(of: type) { return try type.read(from: self) }
     if let type = type as? any CodableAsBytes.Type { return try type.read(from: self) }
@@ -26,7 +26,7 @@ struct CBORDecoder: Decoder, SingleValueDecodingContainer {
   /// Checks that the item is of this kind. Returns the number of its elements or bytes, and the
   /// offset of the first of them.
   private func content(of kind: CBOR.Kind) throws -> (count: Int, start: Int) {
-    guard depth <= 2 * CBOR.depthLimit else { throw Malformed.tooDeep }
+    guard depth <= 2 * CBOR.depthLimit else { throw FormatError.tooDeep }
     let head = try input.head(at: offset)
     guard head.kind == kind else { throw mismatch(Any.self) }
     return (Int(head.argument), head.end)
@@ -68,13 +68,13 @@ struct CBORDecoder: Decoder, SingleValueDecodingContainer {
       guard
         input.names[index].allSatisfy({ input.bytes[$0] < 0x80 })
           || name(index).utf8.elementsEqual(input.bytes[input.names[index]])
-      else { throw Malformed.invalid("a key") }
+      else { throw FormatError.invalid("a key") }
       let ascends =
         index == first
         || input.bytes.withUnsafeBytes {
           order(index - 1, .init(rebasing: $0[input.names[index]])) < 0
         }
-      guard ascends else { throw Malformed.notCanonical("the order of keys") }
+      guard ascends else { throw FormatError.notCanonical("the order of keys") }
       if index + 1 < first + count { offset = try input.end(ofItemAt: start + length) }
     }
     return KeyedDecodingContainer(Keyed(map: self, names: first..<first + count))
@@ -179,7 +179,7 @@ struct CBORDecoder: Decoder, SingleValueDecodingContainer {
     /// Reads the next element with `read`. The container advances only if that succeeds, so that
     /// the caller can try the same element as another type.
     private mutating func take<Value>(_ read: (CBORDecoder) throws -> Value) throws -> Value {
-      guard !isAtEnd else { throw Malformed.truncated }
+      guard !isAtEnd else { throw FormatError.truncated }
       let value = try read(next)
       next.input.markRead(next.offset)
       next = try next.item(at: next.input.end(ofItemAt: next.offset))

@@ -118,7 +118,7 @@ struct CBOREncoder: Encoder {
   }
 
   private func add(_ value: some Encodable, for key: String?) throws {
-    guard depth < CBOR.depthLimit else { throw Malformed.tooDeep }
+    guard depth < CBOR.depthLimit else { throw FormatError.tooDeep }
     let child = output.add(key, to: index)
     guard try output.bytes.append(scalar: value) else {
       return try Self(output: output, index: child, depth: depth + 1).fill(with: value)
@@ -225,6 +225,6 @@ extension Set: Unordered { fileprivate static var partsPerElement: UInt8 { 1 } }
 
 extension Dictionary: Unordered { fileprivate static var partsPerElement: UInt8 { 2 } }
 
-extension Malformed {
+extension FormatError {
   static var tooDeep: Self { .invalid("a value that is nested this deeply") }
 }

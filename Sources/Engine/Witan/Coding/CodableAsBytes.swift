@@ -11,7 +11,7 @@ extension CodableAsBytes {
 
   public init(from decoder: any Decoder) throws {
     guard let bytes = Hex.decode(try String(from: decoder)) else {
-      throw Malformed.invalid("hexadecimal text")
+      throw FormatError.invalid("hexadecimal text")
     }
     try self.init(decoding: bytes)
   }
@@ -56,13 +56,13 @@ extension CanonicalAsCBOR {
     try? CBOR.encode(self).withUnsafeBytes { writer.write(raw: $0) }
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     let input = CBORInput([UInt8](UnsafeRawBufferPointer(rebasing: reader.bytes[reader.offset...])))
     let end: Int
     do {
       end = try input.end(ofItemAt: 0)
       self = try CBORDecoder(input: input, offset: 0, depth: 0).decode(Self.self)
-    } catch { throw error as? Malformed ?? .invalid("value") }
+    } catch { throw error as? FormatError ?? .invalid("value") }
     guard compare(encoded[...], input.bytes[..<end]) == 0 else { throw .notCanonical("value") }
     reader.offset += end
   }

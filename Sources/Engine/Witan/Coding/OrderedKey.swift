@@ -50,7 +50,7 @@ extension [UInt8] {
 
 extension ArraySlice<UInt8> {
   package mutating func take(_ length: Int) throws -> [UInt8] {
-    guard length <= count else { throw Malformed.truncated }
+    guard length <= count else { throw FormatError.truncated }
     defer { removeFirst(length) }
     return Array(prefix(length))
   }
@@ -79,7 +79,7 @@ extension OrderedKey where Self: RawRepresentable, RawValue: OrderedKey {
       throw EmptyKeyError(type: Self.self, form: KeyForm(of: RawValue.self))
     }
     guard let key = try Self(rawValue: RawValue(key: &bytes)) else {
-      throw Malformed.invalid("key")
+      throw FormatError.invalid("key")
     }
     self = key
   }
@@ -132,7 +132,7 @@ extension Done: OrderedKey {
   public func append(toKey bytes: inout [UInt8]) { bytes.append(0xA0) }
 
   public init(key bytes: inout ArraySlice<UInt8>) throws {
-    guard bytes.popFirst() == 0xA0 else { throw Malformed.invalid("key") }
+    guard bytes.popFirst() == 0xA0 else { throw FormatError.invalid("key") }
   }
 }
 

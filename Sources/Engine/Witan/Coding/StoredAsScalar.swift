@@ -13,7 +13,7 @@ extension StoredAsScalar {
   /// Encodes a value whose type `Value` must be `Self`, because the cast is unchecked.
   static func append<Value>(_ value: Value, to bytes: inout [UInt8]) throws {
     guard let stored = unsafeBitCast(value, to: Self.self).stored, try bytes.append(scalar: stored)
-    else { throw Malformed.invalid("a value beyond the range of its encoding") }
+    else { throw FormatError.invalid("a value beyond the range of its encoding") }
   }
 
   static func read<Value>(from decoder: CBORDecoder) throws -> Value {

@@ -53,10 +53,10 @@ public struct Governance: Hashable, Codable, Sendable {
     let time: Timestamp
   }
 
-  private struct Refused: Error {
+  private struct RefusedChangeError: Error {
     /// Refuses a change that would have no effect. If such an approval were counted, one that
     /// arrives after its change was adopted would linger, and could help to undo a later change.
-    static let idle = Refused("it changes nothing")
+    static let idle = RefusedChangeError("it changes nothing")
 
     let reason: String
 
@@ -221,7 +221,7 @@ public struct Governance: Hashable, Codable, Sendable {
   /// ignored, equally by all replicas (F41).
   mutating func setPendingMembers(
     _ named: [Member], at sequence: SequenceNumber
-  ) throws(ImpossibleMembership) {
+  ) throws(MembershipError) {
     let digest = SHA256.hash(named.flatMap(\.encoded))
     guard digest != choice, !hasChanged, isChoicePending || pending == nil else { return }
     choice = digest
@@ -238,7 +238,7 @@ public struct Governance: Hashable, Codable, Sendable {
 
   /// Installs the named members at once, without waiting until they are ready. Only scripted tests
   /// use this: see `Deployment.skipsReadiness`.
-  mutating func installMembersAtOnce(_ named: [Member]) throws(ImpossibleMembership) {
+  mutating func installMembersAtOnce(_ named: [Member]) throws(MembershipError) {
     guard try Membership(named).members != members.members else { return }
     members = try members.successor(named, parameters: members.parameters)
     removeSeatedFollowers()
@@ -257,7 +257,7 @@ public struct Governance: Hashable, Codable, Sendable {
   /// Makes these members and parameters the pending ones.
   private mutating func setPending(
     _ next: [Member], under settings: Parameters
-  ) throws(ImpossibleMembership) {
+  ) throws(MembershipError) {
     let before = pending
     let next = try Membership(next).members
     pending = Pending(members: next == members.members ? nil : next, parameters: settings)
@@ -353,21 +353,22 @@ public struct Governance: Hashable, Codable, Sendable {
     return nil
   }
 
-  private mutating func apply(_ change: NetworkChange) throws(Refused) {
+  private mutating func apply(_ change: NetworkChange) throws(RefusedChangeError) {
     // Start from the present voters if the pending members are the application's choice. That
     // choice may be waiting for a new member that never comes, and must not hold up a removal.
     var next = isChoicePending ? voters : nextMembers
     var settings = pending?.parameters ?? parameters
-    func remove(_ id: ReplicaID) throws(Refused) {
+    func remove(_ id: ReplicaID) throws(RefusedChangeError) {
       guard (next + nextMembers).contains(where: { $0.id == id }) else {
-        throw Refused("\(id) isn't a member")
+        throw RefusedChangeError("\(id) isn't a member")
       }
       next.removeAll { $0.id == id }
     }
     switch change {
     case .add(let member):
       if let other = followers.first(where: { ($0.id == member.id) != ($0.key == member.key) }) {
-        throw Refused("the follower \(other.id) has this ID or key; give both of them, or neither")
+        throw RefusedChangeError(
+          "the follower \(other.id) has this ID or key; give both of them, or neither")
       }
       next.append(member)
     case .addFollower(let id, let key): return try add(follower: Member(id: id, key: key, power: 0))
@@ -389,7 +390,7 @@ public struct Governance: Hashable, Codable, Sendable {
       settings = parameters
     case .administrators(let keys):
       guard keys.count <= Bounds.administrators, Set(keys).count == keys.count else {
-        throw Refused("\(ImpossibleGenesis.keys)")
+        throw RefusedChangeError("\(GenesisError.keys)")
       }
       guard keys != administrators else { throw .idle }
       return administrators = keys
@@ -400,7 +401,7 @@ public struct Governance: Hashable, Codable, Sendable {
     case .permit, .revoke: return
     }
     let before = pending
-    do { try setPending(next, under: settings) } catch { throw Refused("\(error)") }
+    do { try setPending(next, under: settings) } catch { throw RefusedChangeError("\(error)") }
     guard pending != before else { throw .idle }
     guard pending?.members != before?.members else { return }
     isChoicePending = false
@@ -409,44 +410,46 @@ public struct Governance: Hashable, Codable, Sendable {
     if pending?.members == nil { choice = nil }
   }
 
-  private mutating func add(follower: Member) throws(Refused) {
+  private mutating func add(follower: Member) throws(RefusedChangeError) {
     let nodes = members.members + nextMembers + followers
     if let other = nodes.first(where: { $0.id == follower.id || $0.key == follower.key }) {
-      throw other == follower ? .idle : Refused("\(other.id) already has this ID or key")
+      throw other == follower ? .idle : RefusedChangeError("\(other.id) already has this ID or key")
     }
     guard followers.count < Bounds.followers else {
-      throw Refused("\(ImpossibleGenesis.followers)")
+      throw RefusedChangeError("\(GenesisError.followers)")
     }
     followers.insert(follower, at: followers.count { $0.id < follower.id })
   }
 
   private func setting(
     _ values: [String: UInt64], in base: Parameters
-  ) throws(Refused) -> Parameters {
+  ) throws(RefusedChangeError) -> Parameters {
     var new = base
     for (name, value) in values.sorted(by: { $0.key < $1.key }) {
       guard Parameters.fields.first(where: { $0.name == name })?.set(&new, value) == true else {
-        throw Refused("there is no parameter \(name.prefix(40)) that can be \(value)")
+        throw RefusedChangeError("there is no parameter \(name.prefix(40)) that can be \(value)")
       }
     }
     if new.window > base.window { new.keepLifetime(of: base) }
-    if let fault = new.fault { throw Refused("\(fault)") }
+    if let problem = new.validationError { throw RefusedChangeError("\(problem)") }
     // These values may only grow: the protection against replays of evicted sessions relies on the
     // session horizon, and stored data may already be in the format of the present revision.
     guard new.revision >= parameters.revision, new.protocolVersion >= parameters.protocolVersion,
       new.sessionHorizon >= parameters.sessionHorizon
-    else { throw Refused("revision, protocol-version and session-horizon can only grow") }
+    else {
+      throw RefusedChangeError("revision, protocol-version and session-horizon can only grow")
+    }
     // The lifetime of requests must not shrink. Otherwise a request that its client has abandoned
     // could expire later than the client's next request, and run after it.
     guard new.requestLifetime >= parameters.requestLifetime else {
-      throw Refused("session-horizon must grow as much as window")
+      throw RefusedChangeError("session-horizon must grow as much as window")
     }
     // Enforce lower bounds. With smaller requests or shorter time-outs, the network might be unable
     // to agree on the change that corrects the mistake.
     guard new.requestByteLimit >= min(base.requestByteLimit, Self.leastByteLimit),
       new.maximumViewTimeout >= min(base.maximumViewTimeout, .seconds(10))
     else {
-      throw Refused("requests need at least 4 KiB, and maximum-view-timeout 10 s")
+      throw RefusedChangeError("requests need at least 4 KiB, and maximum-view-timeout 10 s")
     }
     // Enforce upper bounds. With a larger window or longer time-outs, the change that corrects the
     // mistake would take hours.
@@ -454,7 +457,8 @@ public struct Governance: Hashable, Codable, Sendable {
       new.viewTimeout <= max(base.viewTimeout, .minutes(1)),
       new.minimumViewTimeout <= max(base.minimumViewTimeout, .seconds(10))
     else {
-      throw Refused("window may be 4096 at most, view-timeout 60s, and minimum-view-timeout 10s")
+      throw RefusedChangeError(
+        "window may be 4096 at most, view-timeout 60s, and minimum-view-timeout 10s")
     }
     return new
   }

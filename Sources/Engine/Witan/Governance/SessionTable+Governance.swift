@@ -41,7 +41,7 @@ extension SessionTable {
   /// application has `named` the pending ones.
   mutating func endEpochIfDue(
     after execution: Execution, named: [Member]?, skipsReadiness: Bool
-  ) throws(ImpossibleMembership) {
+  ) throws(MembershipError) {
     let mayEnd = execution.mayEndEpoch || execution.sequence == governance.plannedEnd
     guard mayEnd || named != nil else { return }
     let before = governance

@@ -21,7 +21,7 @@ public struct Succession {
   }
 
   /// The reason why sources can't be used. The numbers are indices into the list of sources.
-  public enum Failure: Error, Equatable {
+  public enum SourceError: Error, Equatable {
     /// The source is from another network, or continues a trusted checkpoint that wasn't given.
     case unverifiable(Int)
     /// The two sources have valid certificates for different blocks or states at the same point.
@@ -58,7 +58,7 @@ public struct Succession {
   public init(
     of genesis: Genesis, from trusted: TrustedCheckpoint? = nil, sources: [Source],
     scheme: SignatureScheme = .ed25519
-  ) throws(Failure) {
+  ) throws(SourceError) {
     let records = sources.flatMap(\.records)
     let pages = AllPages(sources: sources.map(\.pages))
     var verifier = Verifier(genesis: genesis, from: trusted, scheme: scheme)
@@ -112,16 +112,16 @@ public struct Succession {
   /// one.
   private static func check(
     _ sources: [Source], _ verifier: Verifier
-  ) throws(Failure) -> EpochChange? {
+  ) throws(SourceError) -> EpochChange? {
     var change: EpochChange?
     // The certified block at each sequence number, for detecting conflicts between sources. Key 0,
     // which no block has, holds the state with which the epoch ends.
     var history: [SequenceNumber: (source: Int, digest: Digest)] = [:]
     for (index, source) in sources.enumerated() {
       func add(
-        _ digest: Digest, at sequence: SequenceNumber, unless fault: (some Error)?
-      ) throws(Failure) {
-        guard fault == nil else { throw .unverifiable(index) }
+        _ digest: Digest, at sequence: SequenceNumber, unless error: (some Error)?
+      ) throws(SourceError) {
+        guard error == nil else { throw .unverifiable(index) }
         if let other = history.updateValue((index, digest), forKey: sequence),
           other.digest != digest
         {
@@ -131,11 +131,14 @@ public struct Succession {
       for record in source.records where record.epoch == verifier.latestEpoch {
         switch record {
         case .decided(let proof):
-          try add(proof.digest, at: proof.sequence, unless: verifier.fault(of: proof))
+          try add(proof.digest, at: proof.sequence, unless: verifier.validationError(of: proof))
         case .stable(let proof):
-          try add(proof.summary.lastBlock, at: proof.sequence, unless: verifier.fault(of: proof))
+          try add(
+            proof.summary.lastBlock, at: proof.sequence, unless: verifier.validationError(of: proof)
+          )
         case .epoch(let next):
-          try add(next.certificate.summary.digest, at: 0, unless: verifier.fault(of: next))
+          try add(
+            next.certificate.summary.digest, at: 0, unless: verifier.validationError(of: next))
           change = next
         default: break
         }
@@ -162,7 +165,7 @@ public struct Succession {
         isDecided = true
       case .locked(let lock):
         guard let members = verifier.members(of: lock.epoch),
-          lock.fault(
+          lock.validationError(
             members: members, chain: verifier.chain, scheme: verifier.scheme, remembering: nil)
             == nil
         else { return nil }
@@ -184,7 +187,7 @@ public struct Succession {
   /// Throws if there are blocks to execute and `application` isn't the network's application. It
   /// would refuse their requests, and so drop commands that clients saw acknowledged. Without
   /// blocks, any application will do, because the certified state is only copied.
-  package func check(_ application: Deployment) throws(OtherApplication) {
+  package func check(_ application: Deployment) throws(WrongApplicationError) {
     if !blocks.isEmpty { try genesis.expect(application: application.settings.name) }
   }
 
@@ -206,7 +209,7 @@ public struct Succession {
       sessions = SessionTable(StateMap(root: checkpoint.systemRoot, reader), of: genesis)
     }
     guard checkpoint.map({ hosted.install($0) }) ?? (application.root == genesis.applicationRoot)
-    else { throw Host.Failure.otherState }
+    else { throw Host.StartError.otherState }
     var timestamp = checkpoint?.timestamp ?? genesis.timestamp
     for block in blocks {
       if let missing = sessions.governance.parameters.missingSupport(
@@ -244,7 +247,7 @@ public struct Succession {
     sessions.saveGovernance()
     sessions.flush()
     guard let state = hosted.freeze(asksForMembers: false)?.state, reader.failures == 0 else {
-      throw StateFault.storeLost
+      throw StateError.storeLost
     }
     // Export each state as a single tree, so that the roots don't depend on the checkpoint from
     // which the blocks were executed.

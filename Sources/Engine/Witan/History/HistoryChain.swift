@@ -87,18 +87,19 @@ struct HistoryChain {
       open[index].records.removeFirst()
       switch record {
       case .checkpoint(let certificate) where isRelevant(certificate):
-        guard let fault = verifier.fault(of: certificate) else {
+        guard let problem = verifier.validationError(of: certificate) else {
           return .checkpoint(certificate, file: path)
         }
         report.add(
-          .init(file: path, block: record.sequence, text: "has a false checkpoint: \(fault)"))
+          .init(file: path, block: record.sequence, text: "has a false checkpoint: \(problem)"))
       case .epoch(let change) where isRelevant(change.certificate):
-        guard let fault = verifier.fault(of: change) else {
+        guard let problem = verifier.validationError(of: change) else {
           verifier.learn(change)
           return .checkpoint(change.certificate, file: path)
         }
         report.add(
-          .init(file: path, block: record.sequence, text: "has a false change of members: \(fault)")
+          .init(
+            file: path, block: record.sequence, text: "has a false change of members: \(problem)")
         )
       default: break
       }
@@ -123,8 +124,8 @@ struct HistoryChain {
       open[index].records.removeFirst()
       let path = open[index].path
       let isKnown = decision.block.digest == found?.decision.block.digest
-      if let fault = fault(of: decision, in: epoch, checkingRequests: !isKnown) {
-        report.add(.init(file: path, block: decision.sequence, text: fault))
+      if let problem = problem(with: decision, in: epoch, checkingRequests: !isKnown) {
+        report.add(.init(file: path, block: decision.sequence, text: problem))
       } else if let found, !isKnown {
         report.fork = .init(
           certificates: [found.decision.certificate, decision.certificate], verifier: verifier)
@@ -140,10 +141,11 @@ struct HistoryChain {
     return found?.decision
   }
 
-  private func fault(of decision: Decision, in epoch: Epoch?, checkingRequests: Bool) -> String? {
+  private func problem(with decision: Decision, in epoch: Epoch?, checkingRequests: Bool) -> String?
+  {
     // Former members could go on signing, if the files left out their replacement.
     guard decision.certificate.epoch == epoch ?? verifier.latestEpoch,
-      verifier.fault(of: decision.certificate) == nil
+      verifier.validationError(of: decision.certificate) == nil
     else { return "isn't what the members in office have signed" }
     guard decision.block.header.previous == lastBlock else {
       return "doesn't follow the block before it"
@@ -188,7 +190,7 @@ struct HistoryChain {
         end += 1
         guard case .block(let decision) = record else { continue }
         signatures += decision.certificate.commits.signatures.count + decision.block.requests.count
-        work.append { _ = verifier.fault(of: decision.certificate) }
+        work.append { _ = verifier.validationError(of: decision.certificate) }
         guard seen.insert(decision.block.digest).inserted else { continue }
         for request in decision.block.requests { work.append { _ = try? verifier.verify(request) } }
       }

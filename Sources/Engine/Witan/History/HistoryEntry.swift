@@ -20,7 +20,7 @@ public struct HistoryEntry: Sendable {
     case replies([Value])
     /// The application's error. The commands had no effect.
     case refused(Value)
-    case aborted(Aborted)
+    case aborted(AbortError)
   }
 
   public enum Kind: Sendable {

@@ -66,7 +66,7 @@ extension HistoryPosition: Canonical {
     writer.write(epoch)
   }
 
-  package init(from reader: inout ByteReader) throws(Malformed) {
+  package init(from reader: inout ByteReader) throws(FormatError) {
     try self.init(block: reader.read(), checkpoint: reader.read(), epoch: reader.read())
   }
 }
@@ -85,7 +85,7 @@ extension HistoryRecord: Canonical {
     }
   }
 
-  package init(from reader: inout ByteReader) throws(Malformed) {
+  package init(from reader: inout ByteReader) throws(FormatError) {
     try reader.readVersion()
     switch try reader.readUInt8() {
     case 0: self = .header(network: try reader.read(), try reader.read())

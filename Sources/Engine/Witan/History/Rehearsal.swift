@@ -159,7 +159,7 @@ extension HistoryVerifier {
       if migration.blocks == migrationBlockLimit { migration.failure = "its alarms don't end" }
     } while migration.failure == nil
       && trial.application.state.alarmDeadline ?? .distantFuture <= replay.time
-    guard trial.application.state.reader.failures == 0 else { throw StateFault.storeLost }
+    guard trial.application.state.reader.failures == 0 else { throw StateError.storeLost }
     migration.time = Duration(uptime() - began)
     migration.tables = tables.sorted()
     return migration
@@ -168,7 +168,7 @@ extension HistoryVerifier {
 
 extension Trial {
   fileprivate mutating func save(in store: inout ReplayStore, after execution: Execution) throws {
-    guard application.state.reader.failures == 0 else { throw StateFault.storeLost }
+    guard application.state.reader.failures == 0 else { throw StateError.storeLost }
     var maps = [application.state]
     maps[0].freeze(as: execution.sequence.rawValue, deltaThreshold: Int(execution.deltaThreshold))
     _ = try store.save(&maps, at: execution.sequence)

@@ -36,8 +36,8 @@ struct ReplayStore: Sendable {
         maps[index].rebase(on: roots[index], of: sequence.rawValue)
       }
       return roots
-    case .damaged(let fault): throw fault
-    case .missing, .complete: throw StateFault.storeLost
+    case .damaged(let error): throw error
+    case .missing, .complete: throw StateError.storeLost
     }
   }
 }
@@ -98,7 +98,7 @@ struct Replay: Sendable {
     let result = application.result(of: plan.execution, recordingIn: log)
     let replies = plan.finish(with: result, &sessions)
     guard application.state.reader.failures + sessions.state.reader.failures == 0 else {
-      throw StateFault.storeLost
+      throw StateError.storeLost
     }
     block = next.header.height
     time = next.header.timestamp

@@ -76,7 +76,7 @@ extension Engine {
   }
 }
 
-extension Rejection {
+extension MessageError {
   /// Whether the rejection shows that the sender misbehaves, because no correct sender would
   /// deliver such a frame.
   fileprivate var blamesConnection: Bool {

@@ -78,7 +78,7 @@ extension Engine {
   }
 
   private mutating func deliver(_ proposal: IncompleteProposals.Proposal) {
-    do throws(Rejection) {
+    do throws(MessageError) {
       onMessage(
         try replica.verifier.completing(
           proposal.message, with: proposal.requests.compactMap(\.self)))

@@ -33,7 +33,7 @@ extension Engine {
       if hasWork { stateJobs.store([]) }
       feed(.missing(digests))
     case .complete where isCurrent: feed(.stored)
-    case .damaged(let fault) where isCurrent || fault == .storeLost:
+    case .damaged(let error) where isCurrent || error == .storeLost:
       if replica.isTrusted { recordDamage() } else { feed(.damaged) }
     default: break
     }

@@ -106,13 +106,13 @@ public struct Unchecked: Sendable {
   /// Checks all signatures and certificates in the frame. Can run on any thread.
   public func checked() -> Checked {
     var signed: SignedStatement?
-    do throws(Rejection) { return Checked(label: label, result: try result(&signed)) } catch {
+    do throws(MessageError) { return Checked(label: label, result: try result(&signed)) } catch {
       return Checked(
         label: label, result: .refused(error, kind: signed?.statement.kind, signer: signed?.signer))
     }
   }
 
-  private func result(_ signed: inout SignedStatement?) throws(Rejection) -> Checked.Result {
+  private func result(_ signed: inout SignedStatement?) throws(MessageError) -> Checked.Result {
     if case .replica(let peer) = source {
       let message = try Verifier.decode(frame)
       signed = message.signed
@@ -134,7 +134,7 @@ public struct Checked: Sendable {
     case message(Verified<Message>)
     case request(Verified<Request>)
     case query(Verified<Query>)
-    case refused(Rejection, kind: StatementKind?, signer: ReplicaID?)
+    case refused(MessageError, kind: StatementKind?, signer: ReplicaID?)
   }
 
   let label: Inbox.Label

@@ -2,12 +2,12 @@
 
 extension Replica {
   /// A violated invariant of the replica's state, or nil.
-  package var invariantFault: String? {
+  package var violatedInvariant: String? {
     var replica = self
-    return brokenInvariant ?? replica.findFault() ?? slotFault
+    return brokenInvariant ?? replica.findBrokenInvariant() ?? violatedSlotInvariant
   }
 
-  private var slotFault: String? {
+  private var violatedSlotInvariant: String? {
     if let vote = ownSeat.flatMap({
       checkpoints.votes(of: $0).first { endsEpoch(before: $0.sequence) }
     }) {
@@ -90,8 +90,8 @@ extension Host {
   }
 
   /// An invariant that a replica would violate if it restarted from this journal, or nil.
-  package mutating func invariantFault(afterRestartFrom journal: Journal.Recovery) -> String? {
-    engine.withReplica { [trusted] in $0.restarted(from: journal, trusted) }.invariantFault
+  package mutating func violatedInvariant(afterRestartFrom journal: Journal.Recovery) -> String? {
+    engine.withReplica { [trusted] in $0.restarted(from: journal, trusted) }.violatedInvariant
   }
 
   /// Whether the present epoch has removed `peer` and no longer needs it to serve the state, so

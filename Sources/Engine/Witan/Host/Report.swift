@@ -3,7 +3,7 @@
 @_documentation(visibility: internal)
 public indirect enum Report: Sendable {
   /// An input was refused.
-  case rejected(Rejection, kind: StatementKind?, from: ReplicaID?)
+  case rejected(MessageError, kind: StatementKind?, from: ReplicaID?)
   /// A proposal was accepted in this view.
   case accepted(SequenceNumber, Digest, View)
   /// A quorum prepared a block in this view.
@@ -26,13 +26,13 @@ public indirect enum Report: Sendable {
   /// An epoch began.
   case enteredEpoch(Epoch, Membership)
   /// The application named members that can't form an epoch. The present ones stay.
-  case impossibleMembers(SequenceNumber, ImpossibleMembership)
+  case impossibleMembers(SequenceNumber, MembershipError)
   /// Proof of a fault.
   case evidence(Evidence)
   /// A member has said that it has proved a false claim.
   case falseEndorsement(FalseEndorsement)
   /// The application refused a proposal.
-  case refusedBlock(SequenceNumber, Digest, InvalidBlock)
+  case refusedBlock(SequenceNumber, Digest, InvalidBlockError)
   /// The replica began to fetch the state at a checkpoint.
   case transferBegan(SequenceNumber)
   /// The state at a checkpoint was installed.
@@ -51,7 +51,7 @@ public indirect enum Report: Sendable {
   case brokenInvariant(String)
   /// The network has moved on to a revision or protocol version that this program doesn't support.
   /// The replica neither votes nor executes any more, and its node should exit.
-  case outdated(Outdated)
+  case outdated(OutdatedProgramError)
   /// The next block begins with a migration. The replica does nothing else until that has ended.
   case migrating(toRevision: Int)
   /// The application's migration was aborted, so that its previous revision stays in effect.
@@ -79,11 +79,11 @@ public enum Suspicion: Hashable, Sendable, CustomStringConvertible {
   /// No block was executed for this long, although a request or proposal was waiting.
   case noProgress(waited: Duration)
   /// The application refused the leader's block.
-  case refusedBlock(InvalidBlock)
+  case refusedBlock(InvalidBlockError)
   /// The leader signed two conflicting statements.
   case equivocated
   /// The leader proposed something that no correct leader proposes.
-  case broke(Rejection)
+  case broke(MessageError)
   /// The next view didn't open in time.
   case viewNeverOpened
   /// A quorum hasn't heard from the leader for longer than a time-out, so its view is skipped.

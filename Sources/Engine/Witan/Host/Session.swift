@@ -42,7 +42,7 @@ struct Session: Equatable, Sendable, Canonical {
     writer.write(floor)
   }
 
-  init(from reader: inout ByteReader) throws(Malformed) {
+  init(from reader: inout ByteReader) throws(FormatError) {
     number = try reader.readUInt64()
     request = try reader.readFixed()
     sequence = try SequenceNumber(from: &reader)

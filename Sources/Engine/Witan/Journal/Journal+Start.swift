@@ -14,7 +14,7 @@ extension Journal {
   /// The first stored record: the network and the replica whose votes follow. It doesn't name a
   /// key, because a replica keeps its journal when it gets a new one.
   package struct Owner: Sendable {
-    package enum Failure: Error, Equatable, CustomStringConvertible {
+    package enum RecordsError: Error, Equatable, CustomStringConvertible {
       case otherNetwork, otherReplica, unknownFormat
 
       package var description: String {
@@ -51,7 +51,7 @@ extension Journal {
     /// Checks that a stored journal belongs to this owner, and decodes its records, which must have
     /// passed their checksums. A journal that no replica has used yet has no owner record, and is
     /// accepted.
-    package func records(in stored: [[UInt8]]) throws(Failure) -> [Record] {
+    package func records(in stored: [[UInt8]]) throws(RecordsError) -> [Record] {
       let isOwned = stored.first?.starts(with: Self.tag) ?? false
       if isOwned, stored[0] != record, stored[0] != record.dropLast(4) {
         throw stored[0].dropLast(4) == record.dropLast(4) ? .otherReplica : .otherNetwork

@@ -84,7 +84,7 @@ public struct ViewID: Hashable, Sendable, Canonical {
     writer.write(view)
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     epoch = try reader.read()
     view = try reader.read()
   }
@@ -109,7 +109,7 @@ extension CheckpointRecord: Canonical {
     writer.write(trace)
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     summary = try CheckpointSummary(from: &reader)
     nextMembers = try reader.readOptional("next members")
     trace = try reader.readArray("checksums of blocks", limit: Bounds.slots, minimumSize: 8)
@@ -136,7 +136,7 @@ extension Journal.Record: Canonical {
     }
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     try reader.readVersion()
     switch try reader.readUInt8() {
     case 2: self = .block(try Block(from: &reader))

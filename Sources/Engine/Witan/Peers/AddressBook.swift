@@ -21,7 +21,7 @@ package struct AddressBook<Address: Hashable & Canonical>: Sendable {
       writer.write(records)
     }
 
-    package init(from reader: inout ByteReader) throws(Malformed) {
+    package init(from reader: inout ByteReader) throws(FormatError) {
       guard try reader.readUInt64() == Record.domain else { throw .invalid("addresses") }
       isQuestion = try reader.readFlag("question")
       records = try reader.readArray(

@@ -55,7 +55,7 @@ public struct SignedAddress<Address: Hashable & Canonical>: Hashable, Sendable, 
     writer.write(signature)
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     try self.init(
       subject: reader.read(), address: reader.read(), sequence: reader.readUInt64(),
       signature: reader.read())

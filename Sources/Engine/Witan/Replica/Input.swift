@@ -2,7 +2,7 @@
 enum Input: Sendable {
   case message(Verified<Message>)
   /// A compact pre-prepare has turned out to be invalid when the host added its requests.
-  indirect case invalid(Verified<Message>, Rejection)
+  indirect case invalid(Verified<Message>, MessageError)
   /// A timer is due: see `Replica.nextTimer`.
   case timer(Timer)
   /// The host's summary of the waiting requests has changed.

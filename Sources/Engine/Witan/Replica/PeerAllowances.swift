@@ -63,13 +63,13 @@ struct PeerAllowances: Sendable {
 
   /// The cost of a refused message. Late and repeated messages are free, since correct replicas
   /// send them, too.
-  static func cost(of rejection: Rejection) -> Int64 {
+  static func cost(of rejection: MessageError) -> Int64 {
     rejection.provesFault ? 64 : rejection == .unsolicited ? 4 : 0
   }
 
   /// Charges a peer for a refused message. Refills the bucket first, so that a fault after a long
   /// silence costs as much as any other.
-  mutating func charge(_ seat: Seat, for rejection: Rejection, at now: Micros) {
+  mutating func charge(_ seat: Seat, for rejection: MessageError, at now: Micros) {
     refill(seat, at: now)
     tokens[seat.index] = max(-Self.capacity, tokens[seat.index] - Self.cost(of: rejection))
   }

@@ -46,7 +46,7 @@ public struct Rejoining: Equatable, Sendable, Canonical {
       writer.write(view)
     }
 
-    init(from reader: inout ByteReader) throws(Malformed) {
+    init(from reader: inout ByteReader) throws(FormatError) {
       try self.init(epoch: reader.read(), sequence: reader.read(), view: reader.read())
     }
   }
@@ -93,7 +93,7 @@ public struct Rejoining: Equatable, Sendable, Canonical {
 
   public func encode(to writer: inout ByteWriter) { writer.write(limit) }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     limit = try reader.readOptional("limit of a rejoining")
   }
 }

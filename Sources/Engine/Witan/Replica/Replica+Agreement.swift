@@ -8,7 +8,7 @@ extension Replica {
 
   mutating func onPrePrepare(
     _ proposal: Sealed<Block>, as message: Verified<Message>, into effects: inout Effects
-  ) -> Rejection? {
+  ) -> MessageError? {
     if let earlyOrStale = earlyOrStale(proposal.statement, message) {
       return earlyOrStale.rejection
     }
@@ -39,7 +39,7 @@ extension Replica {
   @inline(__always)
   mutating func onPrepare(
     _ vote: SignedStatement, as message: Verified<Message>, into effects: inout Effects
-  ) -> Rejection? {
+  ) -> MessageError? {
     if let earlyOrStale = earlyOrStale(vote.statement, message) { return earlyOrStale.rejection }
     guard let seat = message.seat, seat != leader else {
       return .improper("a prepare for its own proposal")
@@ -60,7 +60,7 @@ extension Replica {
   @inline(__always)
   mutating func onCommit(
     _ vote: SignedStatement, as message: Verified<Message>, into effects: inout Effects
-  ) -> Rejection? {
+  ) -> MessageError? {
     if let earlyOrStale = earlyOrStale(vote.statement, message) { return earlyOrStale.rejection }
     guard let seat = message.seat else { return .unsolicited }
     let sequence = vote.statement.sequence
@@ -76,7 +76,7 @@ extension Replica {
 
   mutating func rejectSecondVote(
     _ vote: SignedStatement, _ outcome: VoteTally.Outcome, into effects: inout Effects
-  ) -> Rejection {
+  ) -> MessageError {
     guard case .conflict(let digest, let signature) = outcome else { return .duplicate }
     let statement = vote.statement
     let first = signedStatement(
@@ -158,11 +158,11 @@ extension Replica {
     guard window[sequence].state == .unlinked, let proposal = window[sequence].proposal,
       let parent = parent(of: sequence), let block = window[sequence].proposedBlock
     else { return false }
-    if let fault = fault(of: proposal.header, after: parent) {
+    if let error = validationError(of: proposal.header, after: parent) {
       window[sequence].proposal = nil
-      effects.report(.rejected(fault, kind: .prePrepare, from: currentLeader))
-      if fault != .staleView {
-        suspectLeader(fault == .superseded ? .superseded : .broke(fault), into: &effects)
+      effects.report(.rejected(error, kind: .prePrepare, from: currentLeader))
+      if error != .staleView {
+        suspectLeader(error == .superseded ? .superseded : .broke(error), into: &effects)
       }
       return false
     }
@@ -172,7 +172,9 @@ extension Replica {
     return true
   }
 
-  private mutating func fault(of header: BlockHeader, after parent: Parent) -> Rejection? {
+  private mutating func validationError(of header: BlockHeader, after parent: Parent)
+    -> MessageError?
+  {
     // Another block is already decided at this height. If that happened in this view or an earlier
     // one, and at most f members are faulty, the leader has proposed two blocks. The rejection
     // still doesn't count as proof of a fault, because only the leader's own signatures could prove
@@ -273,7 +275,7 @@ extension Replica {
 
   mutating func onVerdict(
     _ digest: Digest, _ verdict: Verdict, into effects: inout Effects
-  ) -> Rejection? {
+  ) -> MessageError? {
     guard let index = awaitedVerdicts.firstIndex(where: { $0.digest == digest }) else {
       return .unexpectedAnswer
     }

@@ -68,7 +68,7 @@ extension Replica {
     return window[proposal.sequence].proposedBlock?.digest == proposal.digest
   }
 
-  mutating func onBlock(_ block: Block, into effects: inout Effects) -> Rejection? {
+  mutating func onBlock(_ block: Block, into effects: inout Effects) -> MessageError? {
     let sequence = block.header.height
     guard window.contains(sequence) else {
       return sequence <= window.low ? .staleSequence : .unsolicited
@@ -106,10 +106,10 @@ extension Replica {
 
   mutating func onFetchBlock(
     _ query: SignedStatement, seat: Seat, into effects: inout Effects
-  ) -> Rejection? {
+  ) -> MessageError? {
     let sequence = query.statement.sequence
     let digest = query.statement.digest
-    if let fault = epochError(for: query.statement.epoch) { return fault }
+    if let rejection = epochError(for: query.statement.epoch) { return rejection }
     guard window.canStoreDecision(at: sequence), let block = window[sequence].block(digest) else {
       return nil
     }
@@ -133,9 +133,9 @@ extension Replica {
   /// cost tokens, it could exhaust the backups' rate limits and so get a correct leader replaced.
   mutating func onFetchRequests(
     _ query: Sealed<MissingRequests>, seat: Seat, into effects: inout Effects
-  ) -> Rejection? {
+  ) -> MessageError? {
     let sequence = query.statement.sequence
-    if let fault = epochError(for: query.statement.epoch) { return fault }
+    if let rejection = epochError(for: query.statement.epoch) { return rejection }
     guard isLeader, phase == .active, query.statement.view == view else { return .staleView }
     // Answer only for a proposal that has been sent (`isVotedFor`). One that the application is
     // still validating may be withdrawn and replaced, and revealing its signature would then make

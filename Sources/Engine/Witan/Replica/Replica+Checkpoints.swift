@@ -33,9 +33,9 @@ extension Replica {
 
   mutating func onCheckpoint(
     _ vote: SignedStatement, seat: Seat, into effects: inout Effects
-  ) -> Rejection? {
+  ) -> MessageError? {
     let statement = vote.statement
-    if let fault = epochError(for: statement.epoch) { return fault }
+    if let rejection = epochError(for: statement.epoch) { return rejection }
     guard statement.sequence > window.low else { return .staleSequence }
     let isBeyond = statement.sequence > window.high
     let outcome =

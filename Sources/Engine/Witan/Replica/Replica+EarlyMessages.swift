@@ -3,7 +3,7 @@ extension Replica {
   /// The outcome for a message that can't be counted now. `rejection` is the reason for refusing
   /// the message, or nil if it was stored for later.
   struct EarlyOrStale {
-    let rejection: Rejection?
+    let rejection: MessageError?
   }
 
   /// Returns nil if a pre-prepare or vote can be handled now: it belongs to this epoch, to the open
@@ -12,7 +12,9 @@ extension Replica {
   mutating func earlyOrStale(
     _ statement: Statement, _ message: Verified<Message>
   ) -> EarlyOrStale? {
-    if let fault = epochError(for: statement.epoch) { return EarlyOrStale(rejection: fault) }
+    if let rejection = epochError(for: statement.epoch) {
+      return EarlyOrStale(rejection: rejection)
+    }
     guard statement.view == view, phase == .active else {
       return EarlyOrStale(
         rejection: statement.view < view ? .staleView : storeEarlyMessage(message, or: .futureView))
@@ -40,8 +42,8 @@ extension Replica {
   }
 
   mutating func storeEarlyMessage(
-    _ message: Verified<Message>, or rejection: Rejection
-  ) -> Rejection? {
+    _ message: Verified<Message>, or rejection: MessageError
+  ) -> MessageError? {
     guard let seat = message.seat, let statement = message.value.signed?.statement else {
       return rejection
     }
@@ -56,7 +58,7 @@ extension Replica {
   /// Handles stored messages again after a view has opened or the window has moved.
   mutating func handleEarlyMessages(into effects: inout Effects) {
     for message in early.drain() {
-      let rejection: Rejection? =
+      let rejection: MessageError? =
         switch message.value {
         case .prepare(let vote): onPrepare(vote, as: message, into: &effects)
         case .commit(let vote): onCommit(vote, as: message, into: &effects)

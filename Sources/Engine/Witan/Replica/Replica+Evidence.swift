@@ -11,7 +11,7 @@ extension Replica {
   }
 
   /// Stores evidence that another member found.
-  mutating func onEvidence(_ proof: Evidence, into effects: inout Effects) -> Rejection? {
+  mutating func onEvidence(_ proof: Evidence, into effects: inout Effects) -> MessageError? {
     guard storeEvidence(proof, into: &effects) else { return .duplicate }
     if !isLeader, proof.culprit == currentLeader, evidence.hasEvidence(against: members[leader].key)
     {

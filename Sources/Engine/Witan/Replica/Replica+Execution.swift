@@ -31,7 +31,7 @@ extension Replica {
 
   /// Records that the application has executed a block. If a checkpoint follows the block,
   /// `checkpointBytes` is the size of the changes that have to be saved for it.
-  mutating func onExecuted(_ sequence: SequenceNumber, checkpointBytes: Int?) -> Rejection? {
+  mutating func onExecuted(_ sequence: SequenceNumber, checkpointBytes: Int?) -> MessageError? {
     guard let block = execution.inFlight, block.header.height == sequence else {
       return .unexpectedAnswer
     }
@@ -45,11 +45,11 @@ extension Replica {
   }
 
   /// Handles a decided block with its certificate from another replica.
-  mutating func onDecision(_ decision: Decision, into effects: inout Effects) -> Rejection? {
+  mutating func onDecision(_ decision: Decision, into effects: inout Effects) -> MessageError? {
     let sequence = decision.sequence
     // Refuse a block of another epoch. This replica must enter a later epoch before it executes
     // that epoch's blocks, because its checkpoint votes name the epoch that it is in.
-    if let fault = epochError(for: decision.certificate.epoch) { return fault }
+    if let rejection = epochError(for: decision.certificate.epoch) { return rejection }
     // Refuse a block beyond a possible end of the epoch. The members may have changed there, and a
     // certificate from former members proves nothing about later blocks.
     guard !endsEpoch(before: sequence) else { return .aboveWindow }

@@ -3,7 +3,7 @@ extension Replica {
   ///
   /// The invariants are checked before any effect is performed, even in release builds, so the
   /// checks have to be cheap.
-  mutating func findFault() -> String? {
+  mutating func findBrokenInvariant() -> String? {
     if window.low != position.low {
       return "the window begins at \(window.low), but the stable checkpoint is at \(position.low)"
     }

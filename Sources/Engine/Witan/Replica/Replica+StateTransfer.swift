@@ -60,7 +60,8 @@ extension Replica {
 
   // MARK: Serving
 
-  mutating func onFetchState(_ query: Sealed<StateQuery>, into effects: inout Effects) -> Rejection?
+  mutating func onFetchState(_ query: Sealed<StateQuery>, into effects: inout Effects)
+    -> MessageError?
   {
     let payer = rateLimitIndex(of: query.signer)
     let sequence = query.statement.sequence
@@ -174,13 +175,13 @@ extension Replica {
 
   mutating func onManifest(
     _ manifest: Manifest, from peer: ReplicaID, into effects: inout Effects
-  ) -> Rejection? {
+  ) -> MessageError? {
     var isNew = false
     for change in manifest.lineage where recordEpochChange(change, into: &effects) { isNew = true }
     // Check again that the certificate lies within its signers' epoch. The manifest may have been
     // verified before this replica learned where that epoch ended.
-    if let fault = manifest.certificate.flatMap({ verifier.termFault(of: $0) }) {
-      return .badCertificate(fault)
+    if let error = manifest.certificate.flatMap({ verifier.termError(of: $0) }) {
+      return .badCertificate(error)
     }
     // If the manifest contains the checkpoint that ends this replica's epoch, use its certificate.
     // A replica that has executed up to there, but missed the votes, can then enter the next epoch
@@ -213,7 +214,7 @@ extension Replica {
 
   private mutating func onStateOffer(
     _ offer: Position, from peer: ReplicaID, into effects: inout Effects
-  ) -> Rejection? {
+  ) -> MessageError? {
     let lastChange = lineage.change(to: verifier.latestEpoch)?.certificate
     for case let certificate? in [offer.stable, stable, lastChange] {
       guard let signers = lineage.members(of: certificate.epoch) else { continue }
@@ -315,7 +316,7 @@ extension Replica {
 
   mutating func onChunk(
     _ chunk: StateChunk, from peer: ReplicaID, into effects: inout Effects
-  ) -> Rejection? {
+  ) -> MessageError? {
     guard let isValid = transfer.matchWithQuery(chunk, from: peer, at: now) else {
       return .unsolicited
     }
@@ -332,7 +333,7 @@ extension Replica {
   /// failed, the transfer ends, and a later manifest starts a new one.
   mutating func onInstalled(
     _ sequence: SequenceNumber, succeeded: Bool, into effects: inout Effects
-  ) -> Rejection? {
+  ) -> MessageError? {
     guard transfer.isInstalling, let target = transfer.target, let certificate = target.stable,
       target.low == sequence
     else { return .unexpectedAnswer }

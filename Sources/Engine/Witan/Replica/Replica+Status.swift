@@ -168,7 +168,7 @@ extension Replica {
 
   mutating func onStatus(
     _ status: Status, seat: Seat, into effects: inout Effects
-  ) -> Rejection? {
+  ) -> MessageError? {
     let statement = status.statement
     guard statement.epoch <= position.epoch else { return .futureView }
     let payer = rateLimitIndex(of: status.signer)
@@ -203,7 +203,7 @@ extension Replica {
   /// Handles a peer's answer to this replica's status. The answer measures the round trip, and
   /// tells a rejoining replica how far the peer has come. An answer with another nonce is ignored:
   /// it was meant for a process before the last restart, and may be outdated.
-  private mutating func onStatusAnswer(_ status: Status, seat: Seat) -> Rejection? {
+  private mutating func onStatusAnswer(_ status: Status, seat: Seat) -> MessageError? {
     guard status.body.probe.nonce == rounds.nonce else { return .duplicate }
     pacemaker.recordRoundTrip(to: status.signer, sentAt: status.body.probe.sentAt, at: now)
     rejoining?.recordStatus(status, seat: seat, members: position.members)

@@ -220,12 +220,12 @@ public struct Replica: Sendable {
 
   /// Stops for good, because this replica's state is inconsistent: further votes might harm the
   /// network.
-  mutating func stop(because fault: String, into effects: inout Effects) {
-    brokenInvariant = fault
+  mutating func stop(because invariant: String, into effects: inout Effects) {
+    brokenInvariant = invariant
     ownSeat = nil
     timers = TimerTable()
     effects.removeAll()
-    effects.report(.brokenInvariant(fault))
+    effects.report(.brokenInvariant(invariant))
   }
 
   // MARK: Properties
@@ -274,7 +274,9 @@ public struct Replica: Sendable {
 
   /// The application revision or protocol version that the latest known epoch requires and this
   /// program lacks, or nil if the program is recent enough.
-  var missingSupport: Outdated? { verifier.parameters.missingSupport(ofRevision: revision) }
+  var missingSupport: OutdatedProgramError? {
+    verifier.parameters.missingSupport(ofRevision: revision)
+  }
 
   package var gatheredEvidence: [Evidence] { evidence.evidence }
   /// The time that a request, or the opening of a view, may take at present.
@@ -298,7 +300,7 @@ public struct Replica: Sendable {
 
   /// The reason to refuse a message of another epoch than the current one.
   @inline(__always)
-  func epochError(for epoch: Epoch) -> Rejection? {
+  func epochError(for epoch: Epoch) -> MessageError? {
     epoch == position.epoch ? nil : epoch < position.epoch ? .staleEpoch : .futureView
   }
 

@@ -154,11 +154,11 @@ public enum Verdict: Hashable, Sendable {
   /// Replicas may agree on the block.
   case valid
   /// Replicas must not agree on the block.
-  case invalid(InvalidBlock)
+  case invalid(InvalidBlockError)
 }
 
 /// The reason why an application refuses a block.
-public struct InvalidBlock: Error, Hashable, Sendable, CustomStringConvertible {
+public struct InvalidBlockError: Error, Hashable, Sendable, CustomStringConvertible {
   /// A code that the application defines.
   public let code: UInt32
   public let description: String
@@ -170,5 +170,5 @@ public struct InvalidBlock: Error, Hashable, Sendable, CustomStringConvertible {
 
   /// The reason with which the engine itself, not the application, refuses a block whose timestamp
   /// is too far ahead of the replica's clock. None of the block's requests is at fault.
-  static let future = InvalidBlock(code: 1, "its timestamp is in the future")
+  static let future = InvalidBlockError(code: 1, "its timestamp is in the future")
 }

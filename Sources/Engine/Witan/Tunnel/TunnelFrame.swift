@@ -55,7 +55,7 @@ extension TunnelFrame: Canonical {
     }
   }
 
-  package init(from reader: inout ByteReader) throws(Malformed) {
+  package init(from reader: inout ByteReader) throws(FormatError) {
     try reader.readVersion()
     let tag = try reader.readUInt8()
     switch Tag(rawValue: tag) {
@@ -83,7 +83,7 @@ extension TunnelFrame: Canonical {
 extension Tunnel.Lane: Canonical {
   package func encode(to writer: inout ByteWriter) { writer.write(rawValue) }
 
-  package init(from reader: inout ByteReader) throws(Malformed) {
+  package init(from reader: inout ByteReader) throws(FormatError) {
     let tag = try reader.readUInt8()
     guard let lane = Self(rawValue: tag) else { throw .unknownTag(tag, of: "lane") }
     self = lane
@@ -146,7 +146,7 @@ extension CallResponse: Canonical {
     writer.write(bytes: frame)
   }
 
-  package init(from reader: inout ByteReader) throws(Malformed) {
+  package init(from reader: inout ByteReader) throws(FormatError) {
     name = CallName(digest: try reader.read(), isRequest: try reader.readFlag("kind of a call"))
     isBusy = try reader.readFlag("refusal as busy")
     frame = try reader.readFrame(limit: name.isRequest ? Self.replyBytes : Bounds.frameBytes)
@@ -154,7 +154,8 @@ extension CallResponse: Canonical {
 }
 
 extension ByteReader {
-  fileprivate mutating func readFrame(limit: Int = Bounds.frameBytes) throws(Malformed) -> [UInt8] {
+  fileprivate mutating func readFrame(limit: Int = Bounds.frameBytes) throws(FormatError) -> [UInt8]
+  {
     try readBytes("bytes of a tunnelled frame", limit: limit)
   }
 }

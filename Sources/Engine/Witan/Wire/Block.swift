@@ -38,7 +38,7 @@ public struct BlockHeader: Hashable, Sendable, Canonical {
     writer.write(payload)
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     try self.init(
       height: reader.read(), previous: reader.read(), proposer: reader.read(),
       timestamp: reader.read(), epoch: reader.read(), payload: reader.read())
@@ -109,7 +109,7 @@ public struct Block: Equatable, Sendable, Canonical {
   }
 
   /// Decodes a block. Throws if the header's `payload` isn't the digest of the decoded requests.
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     let header = try BlockHeader(from: &reader)
     guard
       let block = Block(
@@ -124,7 +124,7 @@ public struct Block: Equatable, Sendable, Canonical {
     content = Content(header: header, requests: requests)
   }
 
-  static func requests(from reader: inout ByteReader, limit: Int) throws(Malformed) -> [Request] {
+  static func requests(from reader: inout ByteReader, limit: Int) throws(FormatError) -> [Request] {
     let count = try reader.readCount(
       "requests of a block", limit: limit, minimumSize: Request.minimumSize)
     var requests: [Request] = []

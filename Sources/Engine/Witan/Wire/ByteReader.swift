@@ -12,36 +12,36 @@ public struct ByteReader {
   public var remaining: Int { bytes.count - offset }
 
   @inlinable
-  public mutating func readUInt8() throws(Malformed) -> UInt8 { try read(UInt8.self) }
+  public mutating func readUInt8() throws(FormatError) -> UInt8 { try read(UInt8.self) }
 
   @inlinable
-  public mutating func readUInt16() throws(Malformed) -> UInt16 {
+  public mutating func readUInt16() throws(FormatError) -> UInt16 {
     UInt16(littleEndian: try read(UInt16.self))
   }
 
   @inlinable
-  public mutating func readUInt32() throws(Malformed) -> UInt32 {
+  public mutating func readUInt32() throws(FormatError) -> UInt32 {
     UInt32(littleEndian: try read(UInt32.self))
   }
 
   @inlinable
-  public mutating func readUInt64() throws(Malformed) -> UInt64 {
+  public mutating func readUInt64() throws(FormatError) -> UInt64 {
     UInt64(littleEndian: try read(UInt64.self))
   }
 
   @inlinable
-  public mutating func read<Value: Canonical>() throws(Malformed) -> Value {
+  public mutating func read<Value: Canonical>() throws(FormatError) -> Value {
     try Value(from: &self)
   }
 
   /// Reads the version of the wire format. Throws if that version isn't supported.
-  mutating func readVersion() throws(Malformed) {
+  mutating func readVersion() throws(FormatError) {
     let version = try readUInt8()
     guard version == ByteWriter.formatVersion else { throw .unknownVersion(version) }
   }
 
   /// Reads a flag. Throws if it is neither 0 nor 1.
-  public mutating func readFlag(_ name: StaticName) throws(Malformed) -> Bool {
+  public mutating func readFlag(_ name: StaticName) throws(FormatError) -> Bool {
     switch try readUInt8() {
     case 0: return false
     case 1: return true
@@ -52,7 +52,7 @@ public struct ByteReader {
   @inlinable
   public mutating func readFixed<Value: FixedBytes>(
     _ type: Value.Type = Value.self
-  ) throws(Malformed) -> Value {
+  ) throws(FormatError) -> Value {
     guard remaining >= Value.byteCount,
       let value = Value(copying: UnsafeRawBufferPointer(rebasing: bytes[offset..<bytes.count]))
     else { throw .truncated }
@@ -66,7 +66,7 @@ public struct ByteReader {
   /// before anything is allocated.
   public mutating func readCount(
     _ name: StaticName, limit: Int, minimumSize: Int
-  ) throws(Malformed) -> Int {
+  ) throws(FormatError) -> Int {
     let count = Int(try readUInt32())
     guard count <= limit else { throw .tooLong(name, count: count, limit: limit) }
     guard count <= remaining / max(1, minimumSize) else { throw .truncated }
@@ -74,7 +74,7 @@ public struct ByteReader {
   }
 
   /// Reads a length and that many bytes.
-  public mutating func readBytes(_ name: StaticName, limit: Int) throws(Malformed) -> [UInt8] {
+  public mutating func readBytes(_ name: StaticName, limit: Int) throws(FormatError) -> [UInt8] {
     let count = try readCount(name, limit: limit, minimumSize: 1)
     defer { offset += count }
     return [UInt8](UnsafeRawBufferPointer(rebasing: bytes[offset..<offset + count]))
@@ -83,7 +83,7 @@ public struct ByteReader {
   /// Reads a count and that many values.
   public mutating func readArray<Value: Canonical>(
     _ name: StaticName, limit: Int, minimumSize: Int
-  ) throws(Malformed) -> [Value] {
+  ) throws(FormatError) -> [Value] {
     let count = try readCount(name, limit: limit, minimumSize: minimumSize)
     var values: [Value] = []
     values.reserveCapacity(count)
@@ -94,23 +94,23 @@ public struct ByteReader {
   /// Reads a flag and, if it is set, a value.
   public mutating func readOptional<Value: Canonical>(
     _ name: StaticName
-  ) throws(Malformed) -> Value? {
+  ) throws(FormatError) -> Value? {
     try readFlag(name) ? try Value(from: &self) : nil
   }
 
-  mutating func skip(_ count: Int) throws(Malformed) {
+  mutating func skip(_ count: Int) throws(FormatError) {
     guard count <= remaining else { throw .truncated }
     offset += count
   }
 
   /// Ends the decoding. Throws if there are unread bytes left.
   @inlinable
-  public func finish() throws(Malformed) {
+  public func finish() throws(FormatError) {
     guard remaining == 0 else { throw .trailingBytes(remaining) }
   }
 
   @inlinable
-  mutating func read<Number: FixedWidthInteger>(_ type: Number.Type) throws(Malformed) -> Number {
+  mutating func read<Number: FixedWidthInteger>(_ type: Number.Type) throws(FormatError) -> Number {
     let size = MemoryLayout<Number>.size
     guard remaining >= size else { throw .truncated }
     defer { offset += size }

@@ -26,7 +26,7 @@ public enum Call: Equatable, Sendable, Canonical {
     }
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     try reader.readVersion()
     switch try reader.readUInt8() {
     case Message.requestTag: self = .request(try Request(from: &reader))

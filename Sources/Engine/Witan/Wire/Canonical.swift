@@ -2,7 +2,7 @@
 public protocol Canonical: Sendable {
   func encode(to writer: inout ByteWriter)
 
-  init(from reader: inout ByteReader) throws(Malformed)
+  init(from reader: inout ByteReader) throws(FormatError)
 }
 
 extension Canonical {
@@ -13,15 +13,15 @@ extension Canonical {
   }
 
   /// Decodes a value that must take up all of `bytes`. Throws if there are bytes left.
-  public init(decoding bytes: [UInt8]) throws(Malformed) {
-    self = try bytes.withUnsafeBufferPointer { (bytes) throws(Malformed) -> Self in
+  public init(decoding bytes: [UInt8]) throws(FormatError) {
+    self = try bytes.withUnsafeBufferPointer { (bytes) throws(FormatError) -> Self in
       try Self(decoding: UnsafeRawBufferPointer(bytes))
     }
   }
 
   /// Decodes a value that must take up all of `bytes`. Throws if there are bytes left.
   @inlinable
-  public init(decoding bytes: UnsafeRawBufferPointer) throws(Malformed) {
+  public init(decoding bytes: UnsafeRawBufferPointer) throws(FormatError) {
     var reader = ByteReader(bytes)
     let value = try Self(from: &reader)
     try reader.finish()
@@ -46,7 +46,7 @@ extension FixedBytes where Self: Canonical {
   public func encode(to writer: inout ByteWriter) { withBytes { writer.write(raw: $0) } }
 
   @inlinable
-  public init(from reader: inout ByteReader) throws(Malformed) { self = try reader.readFixed() }
+  public init(from reader: inout ByteReader) throws(FormatError) { self = try reader.readFixed() }
 }
 
 extension Digest: Canonical {}
@@ -58,7 +58,7 @@ extension UInt32: Canonical {
   public func encode(to writer: inout ByteWriter) { writer.write(self) }
 
   @inlinable
-  public init(from reader: inout ByteReader) throws(Malformed) { self = try reader.readUInt32() }
+  public init(from reader: inout ByteReader) throws(FormatError) { self = try reader.readUInt32() }
 }
 
 extension UInt64: Canonical {
@@ -66,5 +66,5 @@ extension UInt64: Canonical {
   public func encode(to writer: inout ByteWriter) { writer.write(self) }
 
   @inlinable
-  public init(from reader: inout ByteReader) throws(Malformed) { self = try reader.readUInt64() }
+  public init(from reader: inout ByteReader) throws(FormatError) { self = try reader.readUInt64() }
 }

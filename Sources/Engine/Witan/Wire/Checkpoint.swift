@@ -48,7 +48,7 @@ public struct CheckpointSummary: Hashable, Sendable, Canonical {
     writer.write(plannedEnd)
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     try self.init(
       sequence: reader.read(), lastBlock: reader.read(), timestamp: reader.read(),
       applicationRoot: reader.read(), systemRoot: reader.read(), epoch: reader.read(),
@@ -90,7 +90,7 @@ public struct CheckpointCertificate: Equatable, Sendable, Canonical {
     writer.write(signatures)
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     try self.init(summary: reader.read(), epoch: reader.read(), signatures: reader.read())
     guard summary.epoch == epoch || (epoch.rawValue < .max && summary.epoch == epoch.next) else {
       throw .invalid("checkpoint's epoch")
@@ -98,12 +98,14 @@ public struct CheckpointCertificate: Equatable, Sendable, Canonical {
   }
 
   /// The reason why this certificate isn't valid for the given members, or nil if it is valid.
-  func fault(members: Membership, chain: Digest, scheme: SignatureScheme) -> CertificateFault? {
+  func validationError(members: Membership, chain: Digest, scheme: SignatureScheme)
+    -> CertificateError?
+  {
     guard !endsEpoch || (epoch < summary.epoch && summary.epoch == epoch.next) else {
       return .mismatch("the next epoch")
     }
     if !endsEpoch, summary.members != members.digest { return .mismatch("the members' digest") }
-    return signatures.fault(of: statement, by: members, chain: chain, scheme: scheme)
+    return signatures.validationError(of: statement, by: members, chain: chain, scheme: scheme)
   }
 }
 
@@ -126,7 +128,7 @@ public struct EpochChange: Equatable, Sendable, Canonical {
 
   /// Decodes a change. Throws unless the certificate ends an epoch and names the digest of
   /// `members`.
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     try self.init(certificate: reader.read(), members: reader.read())
     guard certificate.endsEpoch, certificate.summary.members == members.digest else {
       throw .invalid("epoch change")

@@ -29,7 +29,7 @@ public struct CommitCertificate: Equatable, Sendable, Canonical {
     writer.write(commits)
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     try self.init(
       epoch: reader.read(), view: reader.read(), sequence: reader.read(), digest: reader.read(),
       commits: reader.read())
@@ -42,11 +42,11 @@ public struct CommitCertificate: Equatable, Sendable, Canonical {
 
   /// The reason why this certificate isn't valid for the given members, or nil if it is valid.
   /// `votes` is a cache of signatures that needn't be verified again.
-  func fault(
+  func validationError(
     members: Membership, chain: Digest, scheme: SignatureScheme,
     remembering votes: SignatureCache<Statement>? = nil
-  ) -> CertificateFault? {
-    commits.fault(
+  ) -> CertificateError? {
+    commits.validationError(
       of: statement, by: members, chain: chain, scheme: scheme, remembering: votes)
   }
 }

@@ -25,7 +25,7 @@ public struct CompactBlock: StatementBody {
 
   /// Decodes a compact block. Throws if the digests don't match the header, or if an included
   /// request isn't among the digests.
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     header = try reader.read()
     digests = try reader.readArray(
       "requests of a block", limit: Bounds.blockRequests, minimumSize: Digest.byteCount)
@@ -50,7 +50,7 @@ public struct MissingRequests: StatementBody {
 
   public func encode(to writer: inout ByteWriter) { writer.write(indices) }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     indices = try reader.readArray(
       "requests of a block", limit: Bounds.blockRequests, minimumSize: 4)
   }

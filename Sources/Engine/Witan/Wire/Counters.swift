@@ -23,7 +23,7 @@ extension TypedNumber {
   public func encode(to writer: inout ByteWriter) { writer.write(rawValue) }
 
   @inlinable
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     self.init(rawValue: try reader.read())
   }
 }

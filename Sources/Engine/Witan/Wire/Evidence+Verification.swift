@@ -1,6 +1,6 @@
 /// The reason why evidence isn't valid.
 @_documentation(visibility: internal)
-public enum EvidenceFault: Error, Hashable, Sendable, CustomStringConvertible {
+public enum EvidenceError: Error, Hashable, Sendable, CustomStringConvertible {
   /// The statements have different signers or subjects.
   case unrelated
   /// The statements are equal.
@@ -36,11 +36,11 @@ extension Verifier {
   /// and could otherwise forget the wanted one.
   package init(
     genesis: Genesis, lineage: [EpochChange], upTo epoch: Epoch, scheme: SignatureScheme
-  ) throws(EvidenceFault) {
+  ) throws(EvidenceError) {
     self.init(genesis: genesis, scheme: scheme)
     for change in lineage
     where latestEpoch < min(epoch, change.certificate.summary.epoch) {
-      guard fault(of: change) == nil else {
+      guard validationError(of: change) == nil else {
         throw .unknownEpoch(change.certificate.summary.epoch)
       }
       learn(change)
@@ -52,29 +52,29 @@ extension Evidence {
   /// Verifies the evidence with the genesis and, for later epochs, the changes of members.
   public func verify(
     _ genesis: Genesis, lineage: [EpochChange] = [], scheme: SignatureScheme = .ed25519
-  ) throws(EvidenceFault) {
+  ) throws(EvidenceError) {
     try verify(by: Verifier(genesis: genesis, lineage: lineage, upTo: epoch, scheme: scheme))
   }
 
   /// Verifies the evidence with the members that a verifier knows.
-  public func verify(by verifier: Verifier) throws(EvidenceFault) {
-    try verify { (signed) throws(EvidenceFault) in try Self.check(signed, by: verifier) }
+  public func verify(by verifier: Verifier) throws(EvidenceError) {
+    try verify { (signed) throws(EvidenceError) in try Self.check(signed, by: verifier) }
   }
 
   /// Verifies the evidence with the culprit's key. The members of the epoch needn't be known: no
   /// correct replica signs such statements in any epoch, whether it is a member or not.
   public func verify(
     key: PublicKey, chain: Digest, scheme: SignatureScheme
-  ) throws(EvidenceFault) {
-    try verify { (signed) throws(EvidenceFault) in
+  ) throws(EvidenceError) {
+    try verify { (signed) throws(EvidenceError) in
       guard signed.statement.isSigned(signed.signature, by: key, chain: chain, scheme: scheme)
       else { throw .badSignature }
     }
   }
 
   private func verify(
-    signatures check: (SignedStatement) throws(EvidenceFault) -> Void
-  ) throws(EvidenceFault) {
+    signatures check: (SignedStatement) throws(EvidenceError) -> Void
+  ) throws(EvidenceError) {
     switch self {
     case .conflict(let first, let second):
       guard first.signer == second.signer, first.statement.kind == second.statement.kind,
@@ -114,7 +114,7 @@ extension Evidence {
 
   private static func check(
     _ signed: SignedStatement, by verifier: Verifier
-  ) throws(EvidenceFault) {
+  ) throws(EvidenceError) {
     let epoch = signed.statement.epoch
     guard let members = verifier.members(of: epoch) else { throw .unknownEpoch(epoch) }
     guard members.seat(of: signed.signer) != nil else { throw .notMember(signed.signer) }
@@ -178,7 +178,7 @@ extension Evidence: StatementBody {
     }
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     try reader.readVersion()
     switch try reader.readUInt8() {
     case 1: self = try .conflict(reader.read(), reader.read())

@@ -83,7 +83,7 @@ public struct Feed: StatementBody {
     }
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     key = try reader.read()
     switch try reader.readUInt8() {
     case 0: content = .subscribe(try reader.read())
@@ -130,7 +130,7 @@ extension Feed.Subscription: Canonical {
     writer.write(needsState)
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     try self.init(
       received: reader.read(), limit: reader.read(), certified: reader.read(),
       knownEpoch: reader.read())

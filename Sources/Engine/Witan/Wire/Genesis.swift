@@ -38,10 +38,10 @@ public struct Genesis: Hashable, Sendable, Canonical {
     applicationName: String = "", applicationRoot: Digest = .zero, applicationData: [UInt8] = [],
     timestamp: Timestamp = 0, administrators: [PublicKey] = [], clients: [PublicKey]? = nil,
     followers: [Member] = []
-  ) throws(ImpossibleGenesis) {
+  ) throws(GenesisError) {
     let membership: Membership
     do { membership = try Membership(members) } catch { throw .membership(error) }
-    if let fault = parameters.fault { throw fault }
+    if let error = parameters.validationError { throw error }
     for name in [name, applicationName] where name.utf8.count > 256 {
       throw .longName(name.utf8.count)
     }
@@ -111,7 +111,7 @@ public struct Genesis: Hashable, Sendable, Canonical {
   }
 
   /// Throws if no network can start with these values.
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     try reader.readVersion()
     let name = try Self.readName(from: &reader)
     let members = try Membership(from: &reader)
@@ -133,7 +133,7 @@ public struct Genesis: Hashable, Sendable, Canonical {
       ? reader.readArray("clients", limit: Bounds.clients, minimumSize: 32) : nil
     let followers: [Member] = try reader.readArray(
       "followers", limit: Bounds.followers, minimumSize: Member.encodedSize)
-    do throws(ImpossibleGenesis) {
+    do throws(GenesisError) {
       try self.init(
         name: name, members: members.members, parameters: parameters,
         applicationName: applicationName,
@@ -148,7 +148,7 @@ public struct Genesis: Hashable, Sendable, Canonical {
     }
   }
 
-  private static func readName(from reader: inout ByteReader) throws(Malformed) -> String {
+  private static func readName(from reader: inout ByteReader) throws(FormatError) -> String {
     let bytes = try reader.readBytes("bytes of a genesis' name", limit: 256)
     guard let name = String(validating: bytes, as: UTF8.self) else {
       throw .invalid("genesis' name")
@@ -159,15 +159,15 @@ public struct Genesis: Hashable, Sendable, Canonical {
   /// Throws unless the network runs the application with this name. Comparing the root of the first
   /// state isn't enough, because that root is the same for all applications that begin without
   /// data.
-  package func expect(application name: String) throws(OtherApplication) {
+  package func expect(application name: String) throws(WrongApplicationError) {
     guard name == applicationName else {
-      throw OtherApplication(expected: applicationName, given: name)
+      throw WrongApplicationError(expected: applicationName, given: name)
     }
   }
 }
 
 /// A host or a recovery was given an application other than the one that the genesis names.
-package struct OtherApplication: Error, Hashable, CustomStringConvertible {
+package struct WrongApplicationError: Error, Hashable, CustomStringConvertible {
   /// The name in the genesis.
   package let expected: String
   package let given: String
@@ -178,8 +178,8 @@ package struct OtherApplication: Error, Hashable, CustomStringConvertible {
 }
 
 /// The reason why a genesis isn't valid.
-public enum ImpossibleGenesis: Error, Hashable, Sendable, CustomStringConvertible {
-  case membership(ImpossibleMembership)
+public enum GenesisError: Error, Hashable, Sendable, CustomStringConvertible {
+  case membership(MembershipError)
   case parameter(Rule)
   /// The name of the network or of its application exceeds 256 bytes.
   case longName(Int)
@@ -199,7 +199,7 @@ public enum ImpossibleGenesis: Error, Hashable, Sendable, CustomStringConvertibl
 
   public var description: String {
     switch self {
-    case .membership(let fault): fault.description
+    case .membership(let error): error.description
     case .parameter(let rule): rule.description
     case .keys:
       "at most \(Bounds.administrators) different administrators and \(Bounds.clients) clients are allowed"
@@ -212,7 +212,7 @@ public enum ImpossibleGenesis: Error, Hashable, Sendable, CustomStringConvertibl
   }
 }
 
-extension ImpossibleGenesis.Rule: CustomStringConvertible {
+extension GenesisError.Rule: CustomStringConvertible {
   public var description: String {
     switch self {
     case .checkpointInterval: "checkpoint-interval must be from 1 to 65536 sequences"

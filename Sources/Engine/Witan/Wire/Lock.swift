@@ -47,7 +47,7 @@ public indirect enum Lock: Equatable, Sendable, Canonical {
     }
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     switch try reader.readUInt8() {
     case 0: self = try .prepared(reader.read())
     case 1: self = try .committed(reader.read(), reader.read())
@@ -57,19 +57,19 @@ public indirect enum Lock: Equatable, Sendable, Canonical {
 
   /// The reason why this lock isn't valid for the given members, or nil if it is valid. `votes` is
   /// a cache of signatures that needn't be verified again.
-  func fault(
+  func validationError(
     members: Membership, chain: Digest, scheme: SignatureScheme,
     remembering votes: SignatureCache<Statement>? = nil
-  ) -> CertificateFault? {
+  ) -> CertificateError? {
     switch self {
     case .prepared(let certificate):
-      return certificate.fault(
+      return certificate.validationError(
         members: members, chain: chain, scheme: scheme, remembering: votes)
     case .committed(let certificate, let header):
       guard certificate.digest == header.digest, certificate.sequence == header.height else {
         return .mismatch("the decided block's header")
       }
-      return certificate.fault(
+      return certificate.validationError(
         members: members, chain: chain, scheme: scheme, remembering: votes)
     }
   }

@@ -21,7 +21,7 @@ public struct Member: Hashable, Sendable, Canonical {
     writer.write(power)
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     try self.init(id: reader.read(), key: reader.read(), power: reader.read())
   }
 }
@@ -55,14 +55,14 @@ public struct Membership: Sendable, Canonical {
 
   /// Creates the membership of a network's first epoch from members in any order. Throws if they
   /// can't form an epoch.
-  public init(_ members: [Member]) throws(ImpossibleMembership) {
+  public init(_ members: [Member]) throws(MembershipError) {
     if let learner = members.first(where: { $0.power == 0 }) { throw .zeroPower(learner.id) }
     try self.init(members, credits: members.map { _ in Self.creditLimit })
   }
 
   init(
     _ members: [Member], credits: [UInt64], parameters: Parameters? = nil
-  ) throws(ImpossibleMembership) {
+  ) throws(MembershipError) {
     changed = parameters.map(ChangedParameters.init)
     let sorted = members.sorted { $0.id < $1.id }
     quorum = Quorum(total: try Self.totalPower(of: sorted))
@@ -75,7 +75,7 @@ public struct Membership: Sendable, Canonical {
 
   private static func totalPower(
     of members: [Member]
-  ) throws(ImpossibleMembership) -> VotingPower {
+  ) throws(MembershipError) -> VotingPower {
     guard !members.isEmpty else { throw .empty }
     guard members.count <= memberLimit else { throw .tooMany(members.count) }
     var keys: Set<PublicKey> = []
@@ -138,13 +138,13 @@ public struct Membership: Sendable, Canonical {
   }
 
   /// Throws if the members aren't sorted or can't form an epoch.
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     let members: [Member] = try reader.readArray(
       "members", limit: Self.memberLimit, minimumSize: Member.encodedSize)
     var credits: [UInt64] = []
     for _ in members { credits.append(try reader.readUInt64()) }
     let parameters: Parameters? = try reader.readOptional("parameters")
-    if let fault = parameters?.fault { throw .impossible(fault) }
+    if let error = parameters?.validationError { throw .impossible(error) }
     do { try self.init(members, credits: credits, parameters: parameters) } catch {
       throw .impossible(.membership(error))
     }
@@ -161,7 +161,7 @@ extension Membership: Hashable {
 }
 
 /// The reason why members can't form an epoch.
-public enum ImpossibleMembership: Error, Hashable, Sendable, CustomStringConvertible {
+public enum MembershipError: Error, Hashable, Sendable, CustomStringConvertible {
   case empty
   /// There are more than `Membership.memberLimit` members.
   case tooMany(Int)

@@ -16,14 +16,14 @@
 //    CommitCertificate, Lock (either certificate), Checkpoint and ViewChange.
 // 4. Catching up: Status (retransmission), State (state transfer) and Feed (blocks for followers).
 // 5. Clients: Call, Request, Request+Footprint (the size that limits count), Query, Reply,
-//    MerkleTree (one signature for many replies) and Unproved (why a proof is refused).
+//    MerkleTree (one signature for many replies) and MerkleProofError (why a proof is refused).
 // 6. Configuration: Genesis, Parameters and TrustedCheckpoint (a later starting point).
 // 7. Verification: Verifier, Verified, Verifier+Nested (the bodies of messages), Verifier+Terms
 //    (which blocks an epoch's members may certify), Verifier+Clients (replies and answers),
-//    Verifier+Horizon (the known epochs) and Rejection (why an input is refused).
+//    Verifier+Horizon (the known epochs) and MessageError (why an input is refused).
 // 8. Proofs of misbehaviour: Evidence and Evidence+Verification.
-// 9. Encoding: Canonical, ByteWriter, ByteReader, Bounds (size limits), Malformed (decoding errors)
-//    and WirePart (a message as a tree of fields, for the simulator).
+// 9. Encoding: Canonical, ByteWriter, ByteReader, Bounds (size limits), FormatError (decoding
+//    errors) and WirePart (a message as a tree of fields, for the simulator).
 
 /// An unverified message between replicas. A replica only accepts verified ones.
 ///
@@ -186,7 +186,7 @@ extension Message: Canonical {
     }
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     guard reader.remaining <= Bounds.frameBytes else {
       throw .tooLong("bytes of a frame", count: reader.remaining, limit: Bounds.frameBytes)
     }

@@ -131,7 +131,7 @@ public struct Parameters: Hashable, Sendable, Canonical {
 
   /// What a program with revision `own` of the application lacks to run under these parameters: a
   /// newer revision, or a newer version of the protocol. Nil if it lacks nothing.
-  func missingSupport(ofRevision own: Int) -> Outdated? {
+  func missingSupport(ofRevision own: Int) -> OutdatedProgramError? {
     if revision > own { return .revision(Int(revision), own: own) }
     return protocolVersion > Self.latestProtocolVersion ? .protocolVersion(protocolVersion) : nil
   }
@@ -140,15 +140,15 @@ public struct Parameters: Hashable, Sendable, Canonical {
     for field in Self.fields { writer.write(field.get(self)) }
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     for field in Self.fields where !field.set(&self, try reader.readUInt64()) {
       throw .invalid("parameter")
     }
   }
 
   /// The reason why these parameters aren't valid, or nil.
-  public var fault: ImpossibleGenesis? {
-    let rules: [(Bool, ImpossibleGenesis.Rule)] = [
+  public var validationError: GenesisError? {
+    let rules: [(Bool, GenesisError.Rule)] = [
       ((1...65_536).contains(checkpointInterval), .checkpointInterval),
       (
         (2...65_536).contains(window) && window >= checkpointInterval.multipliedClamped(by: 2),
@@ -232,7 +232,7 @@ extension Duration {
 
 /// The network uses a revision of the application, or a version of the protocol, that this program
 /// doesn't implement.
-public enum Outdated: Error, Hashable, Sendable, CustomStringConvertible {
+public enum OutdatedProgramError: Error, Hashable, Sendable, CustomStringConvertible {
   case revision(Int, own: Int)
   /// The state needs an earlier revision of the application, which this program no longer contains.
   case formerRevision(Int)

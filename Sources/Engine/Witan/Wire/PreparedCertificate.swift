@@ -33,7 +33,7 @@ public struct PreparedCertificate: Equatable, Sendable, Canonical {
     writer.write(prepares)
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     try self.init(
       header: reader.read(), epoch: reader.read(), view: reader.read(), proposal: reader.read(),
       prepares: reader.read())
@@ -48,21 +48,21 @@ public struct PreparedCertificate: Equatable, Sendable, Canonical {
   /// The reason why this certificate isn't valid for the given members, or nil if it is valid. The
   /// leader's pre-prepare counts towards the quorum. `votes` is a cache of signatures that needn't
   /// be verified again.
-  func fault(
+  func validationError(
     members: Membership, chain: Digest, scheme: SignatureScheme,
     remembering votes: SignatureCache<Statement>? = nil
-  ) -> CertificateFault? {
+  ) -> CertificateError? {
     let leader = members.leader(of: view)
     let proposed = statement(.prePrepare)
     var seats = SeatSet(capacity: members.count)
     seats.insert(leader)
     let signed = SignatureSet(seats: seats, signatures: [proposal])
-    if let faulty = signed.firstFault(
+    if let faulty = signed.firstInvalidSignature(
       in: proposed, by: members, chain: chain, scheme: scheme, votes)
     {
       return .badSignature(members[faulty].id)
     }
-    return prepares.fault(
+    return prepares.validationError(
       of: statement(.prepare), by: members, chain: chain, scheme: scheme, counting: leader,
       remembering: votes)
   }

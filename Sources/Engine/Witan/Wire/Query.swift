@@ -70,7 +70,7 @@ public struct Query: Equatable, Sendable, Canonical {
     writer.write(signature)
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     client = try reader.readFixed()
     number = try reader.readUInt64()
     let tag = try reader.readUInt8()

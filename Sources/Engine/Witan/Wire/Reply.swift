@@ -1,6 +1,6 @@
 /// The reason why a request or query was refused. The raw values are part of the encoding.
 @_documentation(visibility: internal)
-public enum Refusal: UInt8, Error, CaseIterable, Sendable, CustomStringConvertible {
+public enum Refusal: UInt8, CaseIterable, Sendable, CustomStringConvertible {
   /// The replica's queues, or the client's share of them, are full. Try again later.
   case busy = 1
   /// The request's expiry has passed, or is further ahead than the session horizon.
@@ -72,7 +72,7 @@ public enum Outcome: Hashable, Sendable, Canonical {
     }
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     let tag = try reader.readUInt8()
     if tag == 0 {
       self = .result(try reader.readBytes("bytes of a result", limit: Bounds.replyBytes))
@@ -147,7 +147,7 @@ extension Reply: Canonical {
   }
 
   /// Throws if the statement doesn't cover the body.
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     signed = try reader.read()
     body = try reader.read()
     index = try reader.read()
@@ -217,7 +217,7 @@ public struct ReplyBody: Canonical, Hashable {
     if outcome == .refused(.stale) { writer.write(lastNumber) }
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     client = try reader.read()
     number = try reader.read()
     request = try reader.read()
@@ -256,7 +256,7 @@ public struct AnswerBody: StatementBody {
     }
 
     /// Throws if the proof is empty.
-    package init(from reader: inout ByteReader) throws(Malformed) {
+    package init(from reader: inout ByteReader) throws(FormatError) {
       certificate = try CheckpointCertificate(from: &reader)
       proof = try reader.readBytes("bytes of a proof", limit: Bounds.queryBytes)
       guard !proof.isEmpty else { throw .invalid("proof of an answer") }
@@ -295,7 +295,7 @@ public struct AnswerBody: StatementBody {
   }
 
   /// Throws if a refusal has a proof.
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     client = try reader.read()
     query = try reader.read()
     outcome = try Outcome(from: &reader)

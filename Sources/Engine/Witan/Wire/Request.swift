@@ -162,7 +162,7 @@ extension Request: Canonical {
   }
 
   /// Decodes a request. Throws if it has no operations, or an empty one.
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     let start = reader.offset
     let client: PublicKey = try reader.read()
     let number = try reader.readUInt64()

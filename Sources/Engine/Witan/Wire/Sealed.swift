@@ -34,7 +34,7 @@ public struct Sealed<Body: StatementBody>: Equatable, Sendable {
     self.body = body
   }
 
-  init(_ kind: StatementKind, from reader: inout ByteReader) throws(Malformed) {
+  init(_ kind: StatementKind, from reader: inout ByteReader) throws(FormatError) {
     guard kind.body == Body.self || kind == .prePrepare && Body.self == CompactBlock.self else {
       throw .invalid("kind of the statement")
     }
@@ -52,7 +52,7 @@ extension Sealed: Canonical {
     writer.write(body)
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     try self.init(StatementKind(from: &reader), from: &reader)
   }
 }

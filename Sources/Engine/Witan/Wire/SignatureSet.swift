@@ -19,7 +19,7 @@ public struct SignatureSet: Equatable, Sendable, Canonical {
     for signature in signatures { writer.write(signature) }
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     let wordCount = Int(try reader.readUInt16())
     let limit = Membership.memberLimit / 64
     guard wordCount <= limit else {
@@ -42,10 +42,10 @@ public struct SignatureSet: Equatable, Sendable, Canonical {
   /// The voting power of `other` counts towards the quorum without a signature here: it is the
   /// leader, whose pre-prepare the caller has checked. `votes` is a cache of signatures that
   /// needn't be verified again.
-  func fault(
+  func validationError(
     of statement: Statement, by members: Membership, chain: Digest, scheme: SignatureScheme,
     counting other: Seat? = nil, remembering votes: SignatureCache<Statement>? = nil
-  ) -> CertificateFault? {
+  ) -> CertificateError? {
     guard signatures.count == seats.count else { return .wrongSignatureCount }
     if let last = seats.last, last.index >= members.count { return .unknownSeat(last) }
     var power: VotingPower = 0
@@ -57,14 +57,15 @@ public struct SignatureSet: Equatable, Sendable, Canonical {
     guard members.quorum.isReached(by: power) else {
       return .noQuorum(power, needed: members.quorum.threshold)
     }
-    return firstFault(in: statement, by: members, chain: chain, scheme: scheme, votes).map {
-      .badSignature(members[$0].id)
-    }
+    return firstInvalidSignature(in: statement, by: members, chain: chain, scheme: scheme, votes)
+      .map {
+        .badSignature(members[$0].id)
+      }
   }
 
   /// The seat of the first signer whose signature of `statement` isn't valid, or nil if all are
   /// valid.
-  func firstFault(
+  func firstInvalidSignature(
     in statement: Statement, by members: Membership, chain: Digest, scheme: SignatureScheme,
     _ votes: SignatureCache<Statement>?
   ) -> Seat? {
@@ -75,7 +76,8 @@ public struct SignatureSet: Equatable, Sendable, Canonical {
       let signed = zip(seats, signatures).lazy.map { (signer: $0.0.index, signature: $0.1) }
       let faulty =
         votes.map {
-          $0.firstFault(in: signed, over: statement, among: members.count, check: isSigned)
+          $0.firstInvalidSignature(
+            in: signed, over: statement, among: members.count, check: isSigned)
         } ?? signed.first { !isSigned($0.signer, $0.signature) }?.signer
       return faulty.map(Seat.init)
     }
@@ -84,7 +86,7 @@ public struct SignatureSet: Equatable, Sendable, Canonical {
 
 /// The reason why a certificate isn't valid.
 @_documentation(visibility: internal)
-public enum CertificateFault: Error, Hashable, Sendable, CustomStringConvertible {
+public enum CertificateError: Error, Hashable, Sendable, CustomStringConvertible {
   /// The numbers of signatures and seats differ.
   case wrongSignatureCount
   case unknownSeat(Seat)

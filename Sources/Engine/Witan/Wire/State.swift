@@ -18,7 +18,7 @@ public struct StateQuery: StatementBody {
     writer.write(knownEpoch)
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     pages = try reader.readArray("pages", limit: Bounds.chunkPages, minimumSize: Digest.byteCount)
     knownEpoch = try Epoch(from: &reader)
   }
@@ -43,7 +43,7 @@ public struct Manifest: StatementBody {
     writer.write(certificate)
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     lineage = try reader.readArray("epoch changes", limit: Bounds.lineage, minimumSize: 200)
     certificate = try reader.readOptional("checkpoint")
   }
@@ -78,14 +78,14 @@ public struct StateChunk: StatementBody {
     writer.write(pages)
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     query = try reader.read()
     pages = try reader.readArray("pages", limit: Bounds.chunkPages, minimumSize: 6)
   }
 }
 
 extension Canonical where Self == Page {
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     guard let page = Page(try reader.readBytes("bytes of a page", limit: Page.byteLimit)) else {
       throw .invalid("page")
     }
@@ -100,7 +100,7 @@ extension Page: Canonical {
 extension StateProof: Canonical {
   public func encode(to writer: inout ByteWriter) { writer.write(pages) }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     self.init(try reader.readArray("pages", limit: Bounds.leaves, minimumSize: 6))
   }
 }

@@ -129,7 +129,7 @@ public struct SignedStatement: Equatable, Sendable {
   static let encodedSize = 8 + 8 + 8 + 32 + 4 + 64
 
   /// Decodes everything after the kind, which the caller has already read as the frame's tag.
-  init(_ kind: StatementKind, from reader: inout ByteReader) throws(Malformed) {
+  init(_ kind: StatementKind, from reader: inout ByteReader) throws(FormatError) {
     statement = try Statement(
       kind, epoch: reader.read(), view: reader.read(), sequence: reader.read(),
       digest: reader.read())
@@ -149,7 +149,7 @@ extension SignedStatement: Canonical {
     writer.write(signature)
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     try self.init(StatementKind(from: &reader), from: &reader)
   }
 }
@@ -157,7 +157,7 @@ extension SignedStatement: Canonical {
 extension StatementKind: Canonical {
   public func encode(to writer: inout ByteWriter) { writer.write(rawValue) }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     let tag = try reader.readUInt8()
     guard let kind = StatementKind(rawValue: tag) else { throw .unknownTag(tag, of: "statement") }
     self = kind

@@ -82,7 +82,7 @@ public struct StatusBody: StatementBody {
     writer.write(unheard)
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     isChangingView = try reader.readFlag("phase")
     stable = try SequenceNumber(from: &reader)
     held = try reader.readUInt64()
@@ -138,7 +138,7 @@ public struct Decision: StatementBody {
   }
 
   /// Throws if the certificate is for another block.
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     try self.init(certificate: reader.read(), block: reader.read())
     guard certificate.digest == block.digest, certificate.sequence == block.header.height else {
       throw .invalid("decision")

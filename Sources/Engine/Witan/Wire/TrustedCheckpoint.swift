@@ -15,7 +15,7 @@ public struct TrustedCheckpoint: Equatable, Sendable, Canonical {
   /// the checkpoint ends an epoch.
   public init(
     _ certificate: CheckpointCertificate, members: Membership, formerMembers: Membership? = nil
-  ) throws(CertificateFault) {
+  ) throws(CertificateError) {
     guard certificate.summary.members == members.digest else {
       throw .mismatch("the members in office")
     }
@@ -37,7 +37,7 @@ public struct TrustedCheckpoint: Equatable, Sendable, Canonical {
     if certificate.endsEpoch { writer.write(formerMembers) }
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     certificate = try reader.read()
     members = try reader.read()
     formerMembers = certificate.endsEpoch ? try reader.readOptional("former members") : nil

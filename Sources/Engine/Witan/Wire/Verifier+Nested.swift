@@ -1,5 +1,5 @@
 extension Verifier {
-  func check(_ request: Request, under parameters: Parameters) throws(Rejection) {
+  func check(_ request: Request, under parameters: Parameters) throws(MessageError) {
     // Decoding already refuses a request without operations or with an empty one, but this request
     // may have been created in memory.
     guard !request.operations.isEmpty, !request.operations.hasEmptyOne else {
@@ -15,12 +15,12 @@ extension Verifier {
   }
 
   /// Checks the size of a block and its requests' signatures.
-  func checkContent(_ requests: [Request], under parameters: Parameters) throws(Rejection) {
+  func checkContent(_ requests: [Request], under parameters: Parameters) throws(MessageError) {
     try checkLimits(of: requests, under: parameters)
     for request in requests { try check(request, under: parameters) }
   }
 
-  func checkLimits(of requests: [Request], under parameters: Parameters) throws(Rejection) {
+  func checkLimits(of requests: [Request], under parameters: Parameters) throws(MessageError) {
     guard requests.count <= Int(parameters.blockRequestLimit) else {
       throw .overLimit("requests of a block")
     }
@@ -40,14 +40,15 @@ extension Verifier {
     }
   }
 
-  func check(_ proposal: Sealed<Block>, seat: Seat, members: Membership) throws(Rejection) {
+  func check(_ proposal: Sealed<Block>, seat: Seat, members: Membership) throws(MessageError) {
     try check(proposal.signed, of: proposal.body.header, seat: seat, members: members)
     try checkContent(proposal.body.requests, under: parameters(of: members))
   }
 
   /// Checks a compact proposal, as far as that is possible without the omitted requests.
   /// `completing(_:with:)` checks the limits for the whole block once they have arrived.
-  func check(_ proposal: Sealed<CompactBlock>, seat: Seat, members: Membership) throws(Rejection) {
+  func check(_ proposal: Sealed<CompactBlock>, seat: Seat, members: Membership) throws(MessageError)
+  {
     try check(proposal.signed, of: proposal.body.header, seat: seat, members: members)
     guard proposal.body.digests.count <= parameters(of: members).blockRequestLimit else {
       throw .overLimit("requests of a block")
@@ -57,7 +58,7 @@ extension Verifier {
 
   private func check(
     _ proposal: SignedStatement, of header: BlockHeader, seat: Seat, members: Membership
-  ) throws(Rejection) {
+  ) throws(MessageError) {
     let statement = proposal.statement
     guard seat == members.leader(of: statement.view) else {
       throw .notLeader(proposal.signer)
@@ -67,16 +68,16 @@ extension Verifier {
     guard header.epoch == statement.epoch else { throw .contradictory("the block's epoch") }
   }
 
-  func check(_ decision: Decision) throws(Rejection) {
+  func check(_ decision: Decision) throws(MessageError) {
     guard decision.certificate.digest == decision.block.digest,
       decision.certificate.sequence == decision.block.header.height
     else { throw .contradictory("the decided block") }
-    if let fault = fault(of: decision.certificate) { throw .badCertificate(fault) }
+    if let error = validationError(of: decision.certificate) { throw .badCertificate(error) }
     // The block's requests needn't be checked: the certificate shows that correct replicas prepared
     // the block, and they checked the requests before that.
   }
 
-  func check(_ evidence: Evidence) throws(Rejection) {
+  func check(_ evidence: Evidence) throws(MessageError) {
     do { try evidence.verify(by: self) } catch {
       if case .unknownEpoch(let epoch) = error { throw .unknownEpoch(epoch) }
       throw .improper("invalid evidence")
@@ -87,12 +88,12 @@ extension Verifier {
   /// its sender's seat. The changes may introduce epochs that aren't known yet, including the
   /// sender's. A fault in them is blamed on the sender only if the sender's signature can be
   /// checked first. Otherwise any replica could have sent the manifest in its name.
-  func check(_ manifest: Sealed<Manifest>) throws(Rejection) -> Seat {
+  func check(_ manifest: Sealed<Manifest>) throws(MessageError) -> Seat {
     let epoch = manifest.statement.epoch
     let isSenderKnown = members(of: epoch) != nil
     if isSenderKnown { _ = try seat(of: manifest.signed) }
     let updated: Verifier
-    do throws(CertificateFault) {
+    do throws(CertificateError) {
       updated = try successor(by: manifest.body.lineage)
     } catch {
       throw isSenderKnown ? .badCertificate(error) : .unknownEpoch(epoch)
@@ -104,8 +105,10 @@ extension Verifier {
       return (try? updated.seat(of: manifest.signed).1) ?? Seat(0)
     }
     let seat = try updated.seat(of: manifest.signed).1
-    if let certificate = manifest.body.certificate, let fault = updated.fault(of: certificate) {
-      throw .badCertificate(fault)
+    if let certificate = manifest.body.certificate,
+      let error = updated.validationError(of: certificate)
+    {
+      throw .badCertificate(error)
     }
     return seat
   }
@@ -113,7 +116,7 @@ extension Verifier {
   /// Checks the signature and the certificates of a message between a follower and its source. The
   /// signature is checked against the key in the message itself, so the replica still has to decide
   /// whether the sender may ask this, or was asked for it.
-  func check(_ feed: Sealed<Feed>) throws(Rejection) {
+  func check(_ feed: Sealed<Feed>) throws(MessageError) {
     guard
       feed.statement.isSigned(
         feed.signed.signature, by: feed.body.key, chain: chain, scheme: scheme)
@@ -124,10 +127,12 @@ extension Verifier {
     case .subscribe, .fetch, .chunk: break
     case .decision(let decision): try check(decision)
     case .progress(let manifest), .offer(let manifest):
-      do throws(CertificateFault) {
+      do throws(CertificateError) {
         let updated = try successor(by: manifest.lineage)
-        if let certificate = manifest.certificate, let fault = updated.fault(of: certificate) {
-          throw fault
+        if let certificate = manifest.certificate,
+          let error = updated.validationError(of: certificate)
+        {
+          throw error
         }
       } catch { throw .badCertificate(error) }
     }
@@ -135,10 +140,10 @@ extension Verifier {
 
   /// A copy of this verifier after a manifest's epoch changes. They must start at a known epoch,
   /// have no gaps, and agree with known changes.
-  private func successor(by lineage: [EpochChange]) throws(CertificateFault) -> Verifier {
+  private func successor(by lineage: [EpochChange]) throws(CertificateError) -> Verifier {
     var updated = self
     for change in lineage {
-      if let fault = updated.fault(of: change) { throw fault }
+      if let error = updated.validationError(of: change) { throw error }
       if let known = updated.members(of: change.certificate.summary.epoch) {
         guard known == change.members else { throw .mismatch("the next members") }
       }
@@ -150,7 +155,7 @@ extension Verifier {
   /// TOCS §4.5.1: a view-change is valid if its checkpoint is certified, and its locks (prepared or
   /// commit certificates) are valid, belong to earlier views of this epoch, and follow the
   /// checkpoint without gaps, within the window.
-  func check(_ viewChange: ViewChange, members: Membership) throws(Rejection) {
+  func check(_ viewChange: ViewChange, members: Membership) throws(MessageError) {
     let statement = viewChange.statement
     guard let term = terms.last(where: { $0.epoch == statement.epoch }) else {
       throw .unknownEpoch(statement.epoch)
@@ -163,7 +168,7 @@ extension Verifier {
       guard stable.summary.members == members.digest else {
         throw .contradictory("the stable checkpoint's members")
       }
-      if let fault = fault(ofBase: stable, in: term) { throw .badCertificate(fault) }
+      if let error = validationError(ofBase: stable, in: term) { throw .badCertificate(error) }
       height = stable.sequence
     } else if statement.epoch != 0 {
       throw .contradictory("the stable checkpoint's absence")
@@ -179,19 +184,20 @@ extension Verifier {
       guard lock.header.height > height, lock.header.height == height.next else {
         throw .contradictory("the order of locks")
       }
-      let fault =
-        (lock.header.height > term.before ? termFault(of: lock.epoch, at: lock.header.height) : nil)
-        ?? lock.fault(members: members, chain: chain, scheme: scheme, remembering: verifiedVotes)
-      if let fault { throw .badCertificate(fault) }
+      let error =
+        (lock.header.height > term.before ? termError(of: lock.epoch, at: lock.header.height) : nil)
+        ?? lock.validationError(
+          members: members, chain: chain, scheme: scheme, remembering: verifiedVotes)
+      if let error { throw .badCertificate(error) }
       height = lock.header.height
     }
   }
 
   /// OSDI '99 §4.4: a backup accepts a new-view if it is signed by the leader, contains valid
   /// view-changes of a quorum for that view, and if the set O is correct, which the backup computes
-  /// itself. The view-changes arrive and are checked as separate messages: `fault(of:restingOn:)`
-  /// then completes this check.
-  func check(_ newView: NewView, seat: Seat, members: Membership) throws(Rejection) {
+  /// itself. The view-changes arrive and are checked as separate messages:
+  /// `validationError(of:restingOn:)` then completes this check.
+  func check(_ newView: NewView, seat: Seat, members: Membership) throws(MessageError) {
     let statement = newView.statement
     guard seat == members.leader(of: statement.view) else {
       throw .notLeader(newView.signer)
@@ -224,7 +230,9 @@ extension Verifier {
 
   /// The reason why a new-view doesn't follow from its view-changes, or nil if it does.
   /// `viewChanges` must be verified.
-  package func fault(of newView: NewView, restingOn viewChanges: [ViewChange]) -> Rejection? {
+  package func validationError(of newView: NewView, restingOn viewChanges: [ViewChange])
+    -> MessageError?
+  {
     let statement = newView.statement
     guard let members = members(of: statement.epoch) else { return .unknownEpoch(statement.epoch) }
     let leader = members.leader(of: statement.view)

@@ -4,7 +4,7 @@
 extension Verifier {
   /// The reason why an epoch's members can't certify a sequence, or nil if they can. The latest
   /// known epoch has no known end, so its members can certify any sequence after its beginning.
-  func termFault(of epoch: Epoch, at sequence: SequenceNumber) -> CertificateFault? {
+  func termError(of epoch: Epoch, at sequence: SequenceNumber) -> CertificateError? {
     guard let term = terms.last(where: { $0.epoch == epoch }) else { return .unknownEpoch(epoch) }
     guard sequence > term.before, sequence <= term.end?.sequence ?? sequence else {
       return .outsideTerm(epoch, sequence)
@@ -15,9 +15,9 @@ extension Verifier {
   /// The reason why a checkpoint doesn't belong to the epoch whose members signed it, or nil. Its
   /// sequence must lie within that epoch, and it must not contradict the epoch's known end. The
   /// state with which the earliest known epoch starts here is always accepted.
-  func termFault(of certificate: CheckpointCertificate) -> CertificateFault? {
+  func termError(of certificate: CheckpointCertificate) -> CertificateError? {
     if terms.first?.start == certificate.summary.digest { return nil }
-    if let fault = termFault(of: certificate.epoch, at: certificate.sequence) { return fault }
+    if let error = termError(of: certificate.epoch, at: certificate.sequence) { return error }
     guard let end = terms.last(where: { $0.epoch == certificate.epoch })?.end else { return nil }
     let isLast = certificate.sequence == end.sequence
     guard isLast ? certificate.summary.digest == end.digest : !certificate.endsEpoch else {
@@ -28,7 +28,7 @@ extension Verifier {
 
   /// Whether a view-change claims that its checkpoint began the epoch, while this verifier doesn't
   /// know how the epoch began, because it started from a later trusted checkpoint. The verifier can
-  /// neither confirm nor refute such a claim: see `fault(of:restingOn:)`.
+  /// neither confirm nor refute such a claim: see `validationError(of:restingOn:)`.
   func isUnproven(_ viewChange: ViewChange) -> Bool {
     viewChange.body.stable?.endsEpoch == true
       && terms.contains { $0.epoch == viewChange.statement.epoch && !$0.isWhole }
@@ -41,14 +41,14 @@ extension Verifier {
   /// that began the epoch is therefore recognised by its digest, not by the former members'
   /// signatures, and is accepted if that digest isn't known. Nor is a checkpoint refused for being
   /// older than the trusted one.
-  func fault(ofBase stable: CheckpointCertificate, in term: Term) -> CertificateFault? {
+  func validationError(ofBase stable: CheckpointCertificate, in term: Term) -> CertificateError? {
     if stable.endsEpoch {
       let isStart = !term.isWhole || term.start == stable.summary.digest
       return isStart ? nil : .mismatch("the beginning of the epoch")
     }
     let isEarlier = !term.isWhole && stable.sequence <= term.before
-    return (isEarlier ? nil : termFault(of: stable))
-      ?? stable.fault(members: term.members, chain: chain, scheme: scheme)
+    return (isEarlier ? nil : termError(of: stable))
+      ?? stable.validationError(members: term.members, chain: chain, scheme: scheme)
   }
 }
 

@@ -84,43 +84,43 @@ public struct Verifier: Sendable {
   }
 
   /// The reason why an epoch change isn't valid, or nil if it is.
-  public func fault(of change: EpochChange) -> CertificateFault? {
+  public func validationError(of change: EpochChange) -> CertificateError? {
     let certificate = change.certificate
     guard members(of: certificate.epoch) != nil else { return .unknownEpoch(certificate.epoch) }
     guard certificate.endsEpoch, certificate.summary.members == change.members.digest else {
       return .mismatch("the next members")
     }
-    return fault(of: certificate)
+    return validationError(of: certificate)
   }
 
   /// The reason why a checkpoint's certificate isn't valid, or nil if it is.
-  public func fault(of certificate: CheckpointCertificate) -> CertificateFault? {
+  public func validationError(of certificate: CheckpointCertificate) -> CertificateError? {
     guard let members = members(of: certificate.epoch) else {
-      // The signers aren't known, so the signatures can't be checked. `termFault` then accepts only
+      // The signers aren't known, so the signatures can't be checked. `termError` then accepts only
       // the state with which the earliest known epoch starts, such as a trusted checkpoint.
-      return termFault(of: certificate)
+      return termError(of: certificate)
     }
-    return termFault(of: certificate)
-      ?? certificate.fault(members: members, chain: chain, scheme: scheme)
+    return termError(of: certificate)
+      ?? certificate.validationError(members: members, chain: chain, scheme: scheme)
   }
 
   /// The reason why a decision's certificate isn't valid, or nil if it is.
-  public func fault(of certificate: CommitCertificate) -> CertificateFault? {
+  public func validationError(of certificate: CommitCertificate) -> CertificateError? {
     guard let members = members(of: certificate.epoch) else {
       return .unknownEpoch(certificate.epoch)
     }
-    return termFault(of: certificate.epoch, at: certificate.sequence)
-      ?? certificate.fault(members: members, chain: chain, scheme: scheme)
+    return termError(of: certificate.epoch, at: certificate.sequence)
+      ?? certificate.validationError(members: members, chain: chain, scheme: scheme)
   }
 
   /// Decodes and verifies a frame. `peer` is the replica that the connection has authenticated.
   public func verify(
     frame bytes: [UInt8], from peer: ReplicaID
-  ) throws(Rejection) -> Verified<Message> {
+  ) throws(MessageError) -> Verified<Message> {
     try verify(Self.decode(bytes), from: peer)
   }
 
-  static func decode(_ frame: [UInt8]) throws(Rejection) -> Message {
+  static func decode(_ frame: [UInt8]) throws(MessageError) -> Message {
     do { return try Message(decoding: frame) } catch { throw .malformed(error) }
   }
 
@@ -132,7 +132,7 @@ public struct Verifier: Sendable {
   /// others to use up their allowances, or to have them sent answers that they didn't ask for.
   public func verify(
     _ message: Message, from peer: ReplicaID
-  ) throws(Rejection) -> Verified<Message> {
+  ) throws(MessageError) -> Verified<Message> {
     guard let signer = message.signed?.signer, signer != peer else { return try verify(message) }
     guard message.mayBeRelayed else { throw .relayed }
     var verified = try verify(message)
@@ -141,12 +141,12 @@ public struct Verifier: Sendable {
   }
 
   /// Decodes and verifies a frame from its signer's own connection.
-  package func verify(frame bytes: [UInt8]) throws(Rejection) -> Verified<Message> {
+  package func verify(frame bytes: [UInt8]) throws(MessageError) -> Verified<Message> {
     try verify(Self.decode(bytes))
   }
 
   /// Verifies a message from its signer's own connection.
-  package func verify(_ message: Message) throws(Rejection) -> Verified<Message> {
+  package func verify(_ message: Message) throws(MessageError) -> Verified<Message> {
     // Nearly all messages are votes, which contain only a statement.
     if case .prepare(let vote) = message { return try verify(vote, as: .prepare, in: message) }
     if case .commit(let vote) = message { return try verify(vote, as: .commit, in: message) }
@@ -178,7 +178,7 @@ public struct Verifier: Sendable {
   @inline(__always)
   private func verify(
     _ vote: SignedStatement, as kind: StatementKind, in message: Message
-  ) throws(Rejection) -> Verified<Message> {
+  ) throws(MessageError) -> Verified<Message> {
     guard vote.statement.kind == kind else { throw .contradictory("the kind of the statement") }
     return Verified(checked: message, seat: try seat(of: vote).1, by: Authority())
   }
@@ -202,7 +202,7 @@ public struct Verifier: Sendable {
 
   /// The members of the statement's epoch, and the signer's seat (its index) among them. Throws if
   /// the signature isn't valid, or if the statement is a vote for a sequence outside its epoch.
-  func seat(of signed: SignedStatement) throws(Rejection) -> (Membership, Seat) {
+  func seat(of signed: SignedStatement) throws(MessageError) -> (Membership, Seat) {
     let statement = signed.statement
     guard let members = members(of: statement.epoch) else { throw .unknownEpoch(statement.epoch) }
     guard let seat = members.seat(of: signed.signer) else { throw .notMember(signed.signer) }
@@ -211,7 +211,7 @@ public struct Verifier: Sendable {
         signed.signature, by: members[seat].key, chain: chain, scheme: scheme)
     else { throw .badSignature }
     if statement.epoch < latestEpoch, statement.kind.isVote,
-      termFault(of: statement.epoch, at: statement.sequence) != nil
+      termError(of: statement.epoch, at: statement.sequence) != nil
     {
       // A verifier that began at a trusted checkpoint doesn't know where that checkpoint's epoch
       // began. An earlier vote may be legitimate, so refuse it as stale, without blaming its
@@ -229,7 +229,7 @@ public struct Verifier: Sendable {
   /// checked everything else.
   func markVerified<Value>(
     _ value: Value, signed: SignedStatement
-  ) throws(Rejection) -> Verified<Value> {
+  ) throws(MessageError) -> Verified<Value> {
     Verified(checked: value, seat: try seat(of: signed).1, by: Authority())
   }
 
@@ -239,7 +239,7 @@ public struct Verifier: Sendable {
 
   private func checkContent(
     of message: Message, seat: Seat, members: Membership
-  ) throws(Rejection) {
+  ) throws(MessageError) {
     switch message {
     case .prepare, .commit, .fetchBlock, .proved, .status, .fetchState, .chunk: break
     case .checkpoint(let vote):
@@ -269,7 +269,7 @@ public struct Verifier: Sendable {
   /// limits for blocks. The caller must have checked the requests' signatures.
   func completing(
     _ compact: Verified<Message>, with requests: [Request]
-  ) throws(Rejection) -> Verified<Message> {
+  ) throws(MessageError) -> Verified<Message> {
     guard case .compactPrePrepare(let proposal) = compact.value,
       let block = Block(proposal.body.header, requests: requests)
     else { throw .contradictory("the block's requests") }
@@ -282,12 +282,12 @@ public struct Verifier: Sendable {
     return Verified(checked: .prePrepare(whole), seat: compact.seat, by: Authority())
   }
 
-  public func verify(_ request: Request) throws(Rejection) -> Verified<Request> {
+  public func verify(_ request: Request) throws(MessageError) -> Verified<Request> {
     try check(request, under: parameters)
     return Verified(checked: request, seat: nil, by: Authority())
   }
 
-  public func verify(_ query: Query) throws(Rejection) -> Verified<Query> {
+  public func verify(_ query: Query) throws(MessageError) -> Verified<Query> {
     guard query.content.count <= Bounds.queryBytes else { throw .overLimit("bytes of a query") }
     guard query.isSigned(chain: chain, scheme: scheme) else { throw .badClientSignature }
     return Verified(checked: query, seat: nil, by: Authority())

@@ -24,7 +24,7 @@ public struct ViewChangeBody: StatementBody {
     writer.write(locks)
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     stable = try reader.readOptional("stable checkpoint")
     locks = try reader.readArray("locks", limit: Bounds.slots, minimumSize: Lock.minimumSize)
   }
@@ -59,7 +59,7 @@ public struct NewViewBody: StatementBody {
     writer.write(proposals)
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     viewChanges = try reader.readArray(
       "view-changes", limit: Membership.memberLimit, minimumSize: 1 + SignedStatement.encodedSize)
     proposals = try reader.readArray(
@@ -89,7 +89,7 @@ public struct ViewChangeQuery: StatementBody {
       writer.write(digest)
     }
 
-    package init(from reader: inout ByteReader) throws(Malformed) {
+    package init(from reader: inout ByteReader) throws(FormatError) {
       try self.init(signer: reader.read(), digest: reader.read())
     }
   }
@@ -100,7 +100,7 @@ public struct ViewChangeQuery: StatementBody {
 
   public func encode(to writer: inout ByteWriter) { writer.write(wanted) }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     wanted = try reader.readArray(
       "wanted view-changes", limit: Bounds.wantedViewChanges, minimumSize: Name.encodedSize)
   }

@@ -75,7 +75,7 @@ public struct Claim: Hashable, Sendable {
   public init(
     _ title: String, script: [UInt8], expectation: Expectation = .unsatisfiable,
     budget: UInt32 = Claim.defaultBudget, attachment: [UInt8] = []
-  ) throws(Malformed) {
+  ) throws(FormatError) {
     guard title.utf8.count <= Self.titleBytes else {
       throw .tooLong("bytes of a title", count: title.utf8.count, limit: Self.titleBytes)
     }
@@ -131,7 +131,7 @@ extension Claim: CodableAsBytes {
     writer.write(bytes: attachment)
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     let bytes = try reader.readBytes("bytes of a title", limit: Self.titleBytes)
     guard let title = String(validating: bytes, as: UTF8.self) else { throw .invalid("title") }
     let script = try reader.readBytes("bytes of a script", limit: ScriptBounds.bytes)

@@ -35,7 +35,7 @@ extension Claim {
   public init(
     _ title: String, budget: UInt32 = Claim.defaultBudget, logic: String? = nil,
     @ClaimBuilder _ parts: () -> [ClaimPart]
-  ) throws(Malformed) {
+  ) throws(FormatError) {
     let parts = parts()
     let assumed = parts.filter { $0.role == .assumed }.map(\.term)
     let proved = parts.filter { $0.role == .proved }.map(\.term)

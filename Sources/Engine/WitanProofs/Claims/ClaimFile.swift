@@ -21,36 +21,36 @@ package struct ClaimFile: Hashable, Sendable {
   static let keywordPrefix = ":witan-"
 
   /// The reason why a file isn't a valid claim.
-  package enum Fault: Error, Hashable, Sendable, CustomStringConvertible {
+  package enum ReadingError: Error, Hashable, Sendable, CustomStringConvertible {
     /// The script isn't accepted.
-    case script(ScriptRefusal)
+    case script(ScriptError)
     /// The header is invalid.
     case header(String)
     /// The claim exceeds a limit.
-    case claim(Malformed)
+    case claim(FormatError)
 
     package var description: String {
       switch self {
       case .script(let refusal): refusal.description
       case .header(let problem): problem
-      case .claim(let fault): fault.description
+      case .claim(let error): error.description
       }
     }
   }
 
   /// Splits a file into one script for each `check-sat` command. Each script has the declarations
   /// and assertions that `push` and `pop` leave in effect at that command.
-  package static func parts(of bytes: [UInt8]) throws(Fault) -> [[UInt8]] {
+  package static func parts(of bytes: [UInt8]) throws(ReadingError) -> [[UInt8]] {
     do { return try ScriptSplitter.scripts(in: bytes) } catch { throw .script(error) }
   }
 
   /// Parses a claim file. `title` and `budget` are used if the file's header doesn't set them.
   package init(
     _ bytes: [UInt8], title: String, budget: UInt32 = Claim.defaultBudget
-  ) throws(Fault) {
+  ) throws(ReadingError) {
     let header: ClaimHeader
     let script: Script
-    do throws(ScriptRefusal) {
+    do throws(ScriptError) {
       header = try ClaimHeader(bytes)
       // Replace the header with blanks, so that errors refer to the file's own line numbers.
       let blanks = bytes[..<header.end].map { $0.isBlank ? $0 : UInt8(ascii: " ") }
@@ -62,7 +62,7 @@ package struct ClaimFile: Hashable, Sendable {
     let expectation: Claim.Expectation =
       claimsSat ? .satisfiable(witness: witness ?? []) : .unsatisfiable
     let spent = try header.number("budget") ?? budget
-    do throws(Malformed) {
+    do throws(FormatError) {
       claim = try Claim(
         header["title"] ?? title, script: Array(bytes[header.end...]), expectation: expectation,
         budget: spent)

@@ -10,7 +10,7 @@ struct ClaimHeader {
 
   private static let keys: Set<String> = ["title", "asserts", "witness", "budget"]
 
-  init(_ bytes: [UInt8]) throws(ScriptRefusal) {
+  init(_ bytes: [UInt8]) throws(ScriptError) {
     let reader = try ScriptReader(bytes)
     let tokens = reader.tokens
     var entries: [(key: String, value: String)] = []
@@ -23,14 +23,14 @@ struct ClaimHeader {
       else { break }
       let key = String(reader.text(keyword).dropFirst(ClaimFile.keywordPrefix.utf8.count))
       guard Self.keys.contains(key) else {
-        throw ScriptRefusal(.attribute(reader.shown(keyword)), at: keyword.start, in: bytes)
+        throw ScriptError(.attribute(reader.shown(keyword)), at: keyword.start, in: bytes)
       }
       guard known.insert(key).inserted else {
-        throw ScriptRefusal(.misplaced(reader.shown(keyword)), at: keyword.start, in: bytes)
+        throw ScriptError(.misplaced(reader.shown(keyword)), at: keyword.start, in: bytes)
       }
       let value = tokens[first + 3]
       guard tokens[first + 4].kind == .close, value.kind != .open, value.kind != .close else {
-        throw ScriptRefusal(
+        throw ScriptError(
           .expected(.value, found: reader.shown(value)), at: value.start, in: bytes)
       }
       entries.append((key, Self.content(reader.text(value), value.kind)))
@@ -51,7 +51,7 @@ struct ClaimHeader {
 
   subscript(key: String) -> String? { entries.first { $0.key == key }?.value }
 
-  func asserts() throws(ClaimFile.Fault) -> Bool? {
+  func asserts() throws(ClaimFile.ReadingError) -> Bool? {
     switch self["asserts"] {
     case nil: return nil
     case "sat": return true
@@ -60,7 +60,7 @@ struct ClaimHeader {
     }
   }
 
-  func number(_ key: String) throws(ClaimFile.Fault) -> UInt32? {
+  func number(_ key: String) throws(ClaimFile.ReadingError) -> UInt32? {
     guard let text = self[key] else { return nil }
     guard let number = UInt32(text) else {
       throw .header(":witan-\(key) must be a number from 1 to \(UInt32.max)")

@@ -46,7 +46,7 @@ public struct Intent: Hashable, Sendable {
     return Intent(title, guards: guards + moves, posts: [Term.sum(after) .== Term.sum(before)])
   }
 
-  public func claim(budget: UInt32 = Claim.defaultBudget) throws(Malformed) -> Claim {
+  public func claim(budget: UInt32 = Claim.defaultBudget) throws(FormatError) -> Claim {
     try Claim(title, budget: budget) {
       for term in guards { Assume(term) }
       for term in posts { Prove(term) }

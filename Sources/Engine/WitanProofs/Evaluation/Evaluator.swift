@@ -3,7 +3,7 @@ public enum EvaluationError: Error, Hashable, Sendable, CustomStringConvertible 
   /// The named variable was given no value, or a value that doesn't fit its sort.
   case missingValue(String)
   /// The formula isn't well formed.
-  case invalid(ScriptRefusal.Reason)
+  case invalid(ScriptError.Reason)
   /// The formula contains a quantifier, a datatype or an uninterpreted function.
   case unsupported
   /// The formula divides a number by zero, for which SMT-LIB doesn't specify a result.

@@ -4,7 +4,7 @@ import Witan
 extension Script {
   /// Returns this script with each declared function replaced by its definition in `witness`, which
   /// is SMT-LIB text made of `define-fun` commands.
-  func substituting(_ witness: [UInt8]) throws(ScriptRefusal) -> Script {
+  func substituting(_ witness: [UInt8]) throws(ScriptError) -> Script {
     var reader = try ScriptReader(witness)
     return try reader.witness(of: self)
   }
@@ -13,7 +13,7 @@ extension Script {
 extension Model {
   /// Formats this model as a witness: SMT-LIB text with a `define-fun` for each function that the
   /// script declares, under the script's own names.
-  borrowing func witness(for script: Script) throws(SolverFault) -> [UInt8] {
+  borrowing func witness(for script: Script) throws(SolverError) -> [UInt8] {
     var lines: [String] = []
     let values = interpretations
     for declaration in script.declarations {
@@ -46,7 +46,7 @@ extension Judge {
   /// search.
   func satisfaction(
     of script: Script, by witness: [UInt8], _ claim: Claim, in spare: inout SolverContext?
-  ) throws(SolverFault) -> Ruling {
+  ) throws(SolverError) -> Ruling {
     let closed: Script
     do {
       closed = try script.substituting(witness)
@@ -63,14 +63,14 @@ extension Judge {
     Z3_params_set_uint(context.raw, parameters, context.symbol("rlimit"), claim.budget)
     var outcome = Ruling.Outcome.proved
     var index = 0
-    try context.forEachAssertion(of: closed.solverText) { (assertion) throws(SolverFault) in
+    try context.forEachAssertion(of: closed.solverText) { (assertion) throws(SolverError) in
       index += 1
       guard outcome == .proved else { return }
       let value = Z3_simplify_ex(context.raw, assertion, parameters)
       // Read the error code first, because the next call to Z3 resets it.
-      let fault = Z3_get_error_code(context.raw)
-      if fault == Z3_MEMOUT_FAIL { throw .outOfMemory }
-      guard fault == Z3_OK, counter.resources < UInt64(claim.budget) else {
+      let error = Z3_get_error_code(context.raw)
+      if error == Z3_MEMOUT_FAIL { throw .outOfMemory }
+      guard error == Z3_OK, counter.resources < UInt64(claim.budget) else {
         outcome = .undecided(.overBudget)
         return
       }

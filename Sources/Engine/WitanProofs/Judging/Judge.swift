@@ -26,10 +26,10 @@ public struct Judge: Adjudicator {
   /// `context`, and leaves nil there. Without a prepared context, it creates one.
   func ruling(on claim: Claim, in context: inout SolverContext?) -> Ruling {
     let script: Script
-    do throws(ScriptRefusal) { script = try Script(claim.script) } catch {
+    do throws(ScriptError) { script = try Script(claim.script) } catch {
       return Ruling(.rejected(.script(Ruling.clipped(error.description))))
     }
-    do throws(SolverFault) {
+    do throws(SolverError) {
       switch claim.expectation {
       case .unsatisfiable:
         let ruling = try contradiction(in: script, of: claim, context.takeOrMake())
@@ -50,7 +50,7 @@ public struct Judge: Adjudicator {
 
   private func contradiction(
     in script: Script, of claim: Claim, _ context: SolverContext
-  ) throws(SolverFault) -> Ruling {
+  ) throws(SolverError) -> Ruling {
     let solver = try Solver(
       in: context, strategy: SolverStrategy(for: script), budget: claim.budget)
     try solver.add(script)
@@ -75,7 +75,7 @@ public struct Judge: Adjudicator {
   /// claim is undecided rather than refuted.
   private func refutation(
     of claim: Claim, _ script: Script, by solver: borrowing Solver, after resources: UInt64
-  ) throws(SolverFault) -> Ruling {
+  ) throws(SolverError) -> Ruling {
     let model = try solver.model()
     let values = model.constants.compactMap { name, value in
       script.spellings[name].map { "\($0) = \(script.spelling(value))" }
@@ -94,7 +94,7 @@ public struct Judge: Adjudicator {
 
   /// Searches for an assignment that satisfies a script, to be used as a claim's witness. Returns
   /// nil if there is none, or the solver finds none within the budget.
-  public func witness(of script: Script, budget: UInt32) throws(SolverFault) -> [UInt8]? {
+  public func witness(of script: Script, budget: UInt32) throws(SolverError) -> [UInt8]? {
     let context = try SolverContext()
     let solver = try Solver(
       in: context, strategy: SolverStrategy(for: script), budget: budget)

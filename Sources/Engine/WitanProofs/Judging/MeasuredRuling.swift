@@ -22,7 +22,7 @@ extension MeasuredRuling: Canonical {
     writer.write(solver)
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     ruling = try Ruling(from: &reader)
     wallTime = try Duration(Micros(from: &reader))
     solver = try SolverVersion(from: &reader)

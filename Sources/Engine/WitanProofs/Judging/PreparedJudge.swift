@@ -28,7 +28,7 @@ package struct PreparedJudge: ~Copyable {
 
 extension SolverContext? {
   /// Takes the prepared context, or creates one.
-  mutating func takeOrMake() throws(SolverFault) -> SolverContext {
+  mutating func takeOrMake() throws(SolverError) -> SolverContext {
     if let context = take() { return context }
     return try SolverContext()
   }

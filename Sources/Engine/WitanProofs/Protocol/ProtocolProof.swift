@@ -19,14 +19,14 @@ package struct ProtocolProof: Hashable, Sendable {
 
   /// Runs all checks: it proves the quorum rule and the specification's theorems, and finds for
   /// each action of the specification a state in which that action can happen.
-  package static func all() throws(SolverFault) -> [ProtocolProof] {
+  package static func all() throws(SolverError) -> [ProtocolProof] {
     try QuorumProofs.all() + [safety(), possibility(of: Action.allCases)]
   }
 
   /// Proves the specification's theorems, and stops at the first counterexample. If `rule` names a
   /// rule, the protocol is checked without it, so that the counterexample shows what the rule is
   /// for.
-  package static func safety(without rule: String? = nil) throws(SolverFault) -> ProtocolProof {
+  package static func safety(without rule: String? = nil) throws(SolverError) -> ProtocolProof {
     let obligations = Obligation.all(without: rule)
     let isChanged: (Obligation) -> Bool = { $0.action?.rules.contains { $0.name == rule } ?? false }
     var found = Satisfiability.unsat
@@ -61,7 +61,7 @@ package struct ProtocolProof: Hashable, Sendable {
       expected: .unsat, found: found, details: details, resources: resources)
   }
 
-  static func possibility(of actions: [Action]) throws(SolverFault) -> ProtocolProof {
+  static func possibility(of actions: [Action]) throws(SolverError) -> ProtocolProof {
     var details = [String]()
     var resources = UInt64(0)
     for action in actions
@@ -79,7 +79,7 @@ package struct ProtocolProof: Hashable, Sendable {
 
   private static func solve(
     _ script: String, budget: UInt32, seed: UInt32 = 0, _ resources: inout UInt64
-  ) throws(SolverFault) -> (answer: Satisfiability, solution: [(name: String, value: String)]) {
+  ) throws(SolverError) -> (answer: Satisfiability, solution: [(name: String, value: String)]) {
     let solver = try Solver(in: SolverContext(), budget: budget)
     if seed > 0 { solver.use(seed: seed) }
     try solver.add(text: script)
@@ -93,8 +93,8 @@ package struct ProtocolProof: Hashable, Sendable {
   static func ask(
     _ statement: String, scope: String, expecting expected: Satisfiability,
     _ assumptions: [(name: String, term: Term)],
-    example: (borrowing Model) throws(SolverFault) -> [String] = { _ throws(SolverFault) in [] }
-  ) throws(SolverFault) -> ProtocolProof {
+    example: (borrowing Model) throws(SolverError) -> [String] = { _ throws(SolverError) in [] }
+  ) throws(SolverError) -> ProtocolProof {
     let solver = try Solver(in: SolverContext(), budget: 50_000_000)
     for (name, term) in assumptions { try solver.add(term, named: name) }
     let found = try solver.check()

@@ -24,7 +24,7 @@ enum QuorumProofs {
   private static let parts = ["only in quorum A", "only in quorum B", "in both", "in neither"].map(
     Term.int)
 
-  static func all() throws(SolverFault) -> [ProtocolProof] {
+  static func all() throws(SolverError) -> [ProtocolProof] {
     [
       try meeting(
         threshold.term, "any two quorums share a correct replica", "all n and all weights", .unsat),
@@ -56,7 +56,7 @@ enum QuorumProofs {
 
   private static func ask(
     _ statement: String, _ expected: Satisfiability, _ assumptions: [(name: String, term: Term)]
-  ) throws(SolverFault) -> ProtocolProof {
+  ) throws(SolverError) -> ProtocolProof {
     try ProtocolProof.ask(
       statement, scope: "all n and all weights", expecting: expected, assumptions)
   }
@@ -66,7 +66,7 @@ enum QuorumProofs {
   private static func meeting(
     _ quorum: Term, _ statement: String, _ scope: String, _ expected: Satisfiability,
     _ more: [(name: String, term: Term)] = []
-  ) throws(SolverFault) -> ProtocolProof {
+  ) throws(SolverError) -> ProtocolProof {
     let assumptions: [(name: String, term: Term)] = [
       ("there is a member", total.term >= 1),
       ("no voting power is negative", Term.all(parts.map { $0 >= 0 })),
@@ -77,7 +77,7 @@ enum QuorumProofs {
     ]
     return try ProtocolProof.ask(
       statement, scope: scope, expecting: expected, assumptions + more
-    ) { (model) throws(SolverFault) in
+    ) { (model) throws(SolverError) in
       var lines = [
         "f = \(try model.value(of: bound.term)), a quorum is \(try model.value(of: quorum))"
       ]

@@ -89,7 +89,7 @@ public struct Script: Sendable {
   init() {}
 
   /// Parses a script, and throws if it isn't accepted.
-  public init(_ bytes: [UInt8]) throws(ScriptRefusal) {
+  public init(_ bytes: [UInt8]) throws(ScriptError) {
     var reader = try ScriptReader(bytes)
     self = try reader.claim()
   }
@@ -97,13 +97,13 @@ public struct Script: Sendable {
   /// Parses a script without checking its `set-option` commands. Use this while executing a block.
   /// Releases of Witan may accept different options. That may change how their replicas vote, but
   /// must not make them compute different states.
-  init(ignoringOptionsOf bytes: [UInt8]) throws(ScriptRefusal) {
+  init(ignoringOptionsOf bytes: [UInt8]) throws(ScriptError) {
     var reader = try ScriptReader(bytes)
     reader.checksOptions = false
     self = try reader.claim()
   }
 
-  public init(_ text: String) throws(ScriptRefusal) { try self.init(Array(text.utf8)) }
+  public init(_ text: String) throws(ScriptError) { try self.init(Array(text.utf8)) }
 
   /// The text for the solver.
   package var solverText: String { commands.map(\.text).joined(separator: "\n") }
@@ -129,8 +129,8 @@ public struct Script: Sendable {
 
   /// Translates an error that Z3 reports for the generated text, so that it refers to the line and
   /// the names of the original script.
-  func placing(_ fault: SolverFault) -> SolverFault {
-    guard case .illFormed(let message, let line) = fault else { return fault }
+  func placing(_ error: SolverError) -> SolverError {
+    guard case .illFormed(let message, let line) = error else { return error }
     let location = line.flatMap { commands.indices.contains($0 - 1) ? commands[$0 - 1].line : nil }
     return .illFormed(spelling(message), line: location)
   }

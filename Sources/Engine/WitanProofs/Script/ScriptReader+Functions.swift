@@ -10,7 +10,7 @@ extension ScriptReader {
 
   private typealias Resolved = (text: String, sort: ScriptSort)
 
-  mutating func application() throws(ScriptRefusal) -> ScriptSort {
+  mutating func application() throws(ScriptError) -> ScriptSort {
     let constant = try identifier()
     if constant == nil { try open() }
     guard let head = try constant == nil ? identifier() : constant else { throw expected(.name) }
@@ -28,7 +28,7 @@ extension ScriptReader {
     return sort
   }
 
-  private mutating func identifier() throws(ScriptRefusal) -> Identifier? {
+  private mutating func identifier() throws(ScriptError) -> Identifier? {
     var identifier: Identifier
     if take(opening: "as") {
       identifier = try Identifier(token: symbol(), sort: sort())
@@ -50,13 +50,13 @@ extension ScriptReader {
     locals[name(token)]?.last ?? script.functions[name(token)]
   }
 
-  private func misfit(_ head: Identifier) -> ScriptRefusal {
+  private func misfit(_ head: Identifier) -> ScriptError {
     refusal(.arguments(shown(head.token)), at: head.token)
   }
 
   private mutating func resolve(
     _ head: Identifier, _ terms: [Parsed]
-  ) throws(ScriptRefusal) -> Resolved {
+  ) throws(ScriptError) -> Resolved {
     guard head.indices.isEmpty else { return try indexed(head, terms) }
     if !head.isTester, let function = function(head.token) {
       usedNames += 1
@@ -87,7 +87,7 @@ extension ScriptReader {
   /// values of its bits. Z3's own implementation of that conversion is unsound.
   private mutating func sumOfBits(
     _ head: Identifier, _ terms: [Parsed]
-  ) throws(ScriptRefusal) -> Resolved {
+  ) throws(ScriptError) -> Resolved {
     guard terms.count == 1, case let sort = terms[0].sort, (1...128).contains(sort.width) else {
       throw misfit(head)
     }
@@ -102,7 +102,7 @@ extension ScriptReader {
 
   private mutating func apply(
     _ function: Script.Function, _ head: Identifier, _ terms: [Parsed]
-  ) throws(ScriptRefusal) -> Resolved {
+  ) throws(ScriptError) -> Resolved {
     guard terms.count == function.parameters.count else { throw misfit(head) }
     try grow(by: function.size)
     guard function.isOfDatatype else {
@@ -123,7 +123,7 @@ extension ScriptReader {
 
   private mutating func predefined(
     _ word: String, _ head: Identifier, _ terms: [Parsed]
-  ) throws(ScriptRefusal) -> ScriptSort {
+  ) throws(ScriptError) -> ScriptSort {
     let first = terms.first?.sort ?? .bool
     let some = 1...Int.max
     let several = 2...Int.max
@@ -132,7 +132,7 @@ extension ScriptReader {
     /// Returns the sort of the application: `result` if that is given, and otherwise `sort`.
     func all(
       _ count: ClosedRange<Int>, _ sort: ScriptSort?, _ result: ScriptSort? = nil
-    ) throws(ScriptRefusal) -> ScriptSort {
+    ) throws(ScriptError) -> ScriptSort {
       guard count.contains(terms.count), let sort else { throw misfit(head) }
       for term in terms { try convert(term, to: sort) }
       return result ?? sort
@@ -176,7 +176,7 @@ extension ScriptReader {
 
   private mutating func indexed(
     _ head: Identifier, _ terms: [Parsed]
-  ) throws(ScriptRefusal) -> Resolved {
+  ) throws(ScriptError) -> Resolved {
     let word = word(head.token)
     let indices = head.indices
     let text = "(_ \(word) \(indices.map(String.init).joined(separator: " ")))"

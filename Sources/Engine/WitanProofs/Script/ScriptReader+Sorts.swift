@@ -1,6 +1,6 @@
 /// Parses sorts, and the commands that declare or define sorts and datatypes.
 extension ScriptReader {
-  mutating func sort() throws(ScriptRefusal) -> ScriptSort {
+  mutating func sort() throws(ScriptError) -> ScriptSort {
     if take(opening: "_") {
       let token = try symbol()
       guard word(token) == "BitVec" else { throw unknown(token) }
@@ -15,7 +15,7 @@ extension ScriptReader {
         name(token)] ?? Self.predefined[word(token)]
     else { throw unknown(token) }
     let arguments =
-      isApplied ? try rest { (reader) throws(ScriptRefusal) in try reader.sort() } : []
+      isApplied ? try rest { (reader) throws(ScriptError) in try reader.sort() } : []
     // Check the number of arguments. Within its own declaration, a datatype must also be applied to
     // exactly its own parameters, because Z3 ignores any other arguments there.
     guard arguments.count == pattern.arity,
@@ -41,7 +41,7 @@ extension ScriptReader {
     "Array": .init(arity: 2, sort: ScriptSort("Array", ScriptSort.parameters(2))),
   ]
 
-  func bits(_ width: Int) throws(ScriptRefusal) -> ScriptSort {
+  func bits(_ width: Int) throws(ScriptError) -> ScriptSort {
     guard width > 0 else { throw refusal(.arguments("BitVec")) }
     guard width <= ScriptBounds.width else {
       throw refusal(.tooMany(.width, limit: ScriptBounds.width))
@@ -51,7 +51,7 @@ extension ScriptReader {
 
   mutating func instance(
     of sort: ScriptSort, _ values: [String: ScriptSort]
-  ) throws(ScriptRefusal) -> ScriptSort {
+  ) throws(ScriptError) -> ScriptSort {
     guard let result = values.isEmpty ? sort : sort.substituting(values) else {
       throw refusal(.tooMany(.sortBytes, limit: ScriptBounds.sortBytes))
     }
@@ -61,7 +61,7 @@ extension ScriptReader {
 
   // MARK: Commands
 
-  mutating func sortCommand(_ command: String) throws(ScriptRefusal) {
+  mutating func sortCommand(_ command: String) throws(ScriptError) {
     defer {
       sortParameters = [:]
       unfinished = []
@@ -81,7 +81,7 @@ extension ScriptReader {
       position = start
       try datatypes([addSort(token, arity: sortParameters.count)], areNamed: false)
     default:
-      var sorts = try groups { (reader) throws(ScriptRefusal) in
+      var sorts = try groups { (reader) throws(ScriptError) in
         try reader.addSort(reader.newName(), arity: reader.numeral(atMost: 64))
       }
       // An empty list of sorts indicates the syntax from before SMT-LIB 2.6, in which each
@@ -89,21 +89,21 @@ extension ScriptReader {
       let areNamed = sorts.isEmpty
       let start = position
       if areNamed {
-        sorts = try groups { (reader) throws(ScriptRefusal) in
+        sorts = try groups { (reader) throws(ScriptError) in
           let token = try reader.newName()
           try reader.skipRest()
           return try reader.addSort(token, arity: 0)
         }
         position = start
       }
-      try group { (reader) throws(ScriptRefusal) in try reader.datatypes(sorts, areNamed: areNamed)
+      try group { (reader) throws(ScriptError) in try reader.datatypes(sorts, areNamed: areNamed)
       }
     }
   }
 
   private mutating func addSort(
     _ token: ScriptToken, arity: Int, abbreviating other: ScriptSort? = nil
-  ) throws(ScriptRefusal) -> ScriptSort {
+  ) throws(ScriptError) -> ScriptSort {
     let sort =
       other
       ?? ScriptSort(
@@ -116,8 +116,8 @@ extension ScriptReader {
     return sort
   }
 
-  private mutating func readSortParameters() throws(ScriptRefusal) {
-    let names = try list { (reader) throws(ScriptRefusal) in try reader.newName() }
+  private mutating func readSortParameters() throws(ScriptError) {
+    let names = try list { (reader) throws(ScriptError) in try reader.newName() }
     guard names.count <= 64 else { throw refusal(.tooMany(.index, limit: 64)) }
     for (token, sort) in zip(names, ScriptSort.parameters(names.count))
     where sortParameters.updateValue(sort, forKey: name(token)) != nil {
@@ -128,7 +128,7 @@ extension ScriptReader {
   /// Parses the constructors of each datatype in `sorts`, and emits one declaration for all of
   /// them. A datatype's constructors look like `((nil) (cons (head Int) (tail List)))`, optionally
   /// within `(par (T) …)`.
-  private mutating func datatypes(_ sorts: [ScriptSort], areNamed: Bool) throws(ScriptRefusal) {
+  private mutating func datatypes(_ sorts: [ScriptSort], areNamed: Bool) throws(ScriptError) {
     unfinished = Set(sorts.map(\.head))
     var bodies: [String] = []
     for sort in sorts {
@@ -140,7 +140,7 @@ extension ScriptReader {
       }
       try open()
       if areNamed { _ = try symbol() }
-      let constructors = try rest { (reader) throws(ScriptRefusal) in
+      let constructors = try rest { (reader) throws(ScriptError) in
         try reader.constructor(of: sort)
       }
       if isParametric { try close() }
@@ -154,12 +154,12 @@ extension ScriptReader {
       "(declare-datatypes (\(heads.joined(separator: " "))) (\(bodies.joined(separator: " "))))")
   }
 
-  private mutating func constructor(of sort: ScriptSort) throws(ScriptRefusal) -> String {
+  private mutating func constructor(of sort: ScriptSort) throws(ScriptError) -> String {
     let isList = take(.open) != nil
     let token = try newName()
     var fields: [Script.Function] = []
     while isList, take(.close) == nil {
-      let (token, result) = try group { (reader) throws(ScriptRefusal) in
+      let (token, result) = try group { (reader) throws(ScriptError) in
         try (reader.newName(), reader.sort())
       }
       fields.append(

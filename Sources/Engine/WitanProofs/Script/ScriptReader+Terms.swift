@@ -9,7 +9,7 @@ extension ScriptReader {
     var hasNames = true
   }
 
-  mutating func term() throws(ScriptRefusal) -> Parsed {
+  mutating func term() throws(ScriptError) -> Parsed {
     guard let token = current else { throw expected(.term) }
     let start = output.count
     let names = usedNames
@@ -23,7 +23,7 @@ extension ScriptReader {
 
   /// Parses the remaining terms of the current list, and its closing parenthesis. In the output,
   /// each term is preceded by a space.
-  mutating func operands() throws(ScriptRefusal) -> [Parsed] {
+  mutating func operands() throws(ScriptError) -> [Parsed] {
     var terms: [Parsed] = []
     while hasMore {
       output.append(" ")
@@ -37,7 +37,7 @@ extension ScriptReader {
   /// Makes a term have the given sort, or throws. The only conversion is from an integer to a real,
   /// and it is made explicit in the output. A real is refused where an integer is needed, because
   /// Z3 would silently round it.
-  mutating func convert(_ term: Parsed, to sort: ScriptSort) throws(ScriptRefusal) {
+  mutating func convert(_ term: Parsed, to sort: ScriptSort) throws(ScriptError) {
     guard term.sort != sort else { return }
     guard term.sort == .int, sort == .real else {
       throw refusal(
@@ -50,13 +50,13 @@ extension ScriptReader {
   }
 
   /// Converts one or more terms to their common sort.
-  mutating func unify(_ terms: [Parsed]) throws(ScriptRefusal) -> ScriptSort {
+  mutating func unify(_ terms: [Parsed]) throws(ScriptError) -> ScriptSort {
     let sort = terms[0].sort == .int && terms.contains { $0.sort == .real } ? .real : terms[0].sort
     for term in terms { try convert(term, to: sort) }
     return sort
   }
 
-  private mutating func literal(_ token: ScriptToken) throws(ScriptRefusal) -> ScriptSort? {
+  private mutating func literal(_ token: ScriptToken) throws(ScriptError) -> ScriptSort? {
     let sort: ScriptSort
     switch token.kind {
     case .numeral: sort = .int
@@ -74,7 +74,7 @@ extension ScriptReader {
 
   // MARK: Bound variables
 
-  private mutating func binder() throws(ScriptRefusal) -> ScriptSort? {
+  private mutating func binder() throws(ScriptError) -> ScriptSort? {
     let sort: ScriptSort
     if take(opening: "let") {
       sort = try bindings()
@@ -98,7 +98,7 @@ extension ScriptReader {
 
   mutating func term(
     binding names: [ScriptToken], to variables: [Script.Function]
-  ) throws(ScriptRefusal) -> Parsed {
+  ) throws(ScriptError) -> Parsed {
     var seen: Set<Script.Name> = []
     for (token, variable) in zip(names, variables) {
       guard seen.insert(name(token)).inserted else {
@@ -112,7 +112,7 @@ extension ScriptReader {
 
   /// Parses a term, and binds it to a new variable by writing `(NAME TERM)`, as `let` needs it.
   /// Returns that variable.
-  private mutating func boundTerm() throws(ScriptRefusal) -> Script.Function {
+  private mutating func boundTerm() throws(ScriptError) -> Script.Function {
     let start = output.count
     output.append("")
     let variable = try newLocal(term().sort)
@@ -121,7 +121,7 @@ extension ScriptReader {
     return variable
   }
 
-  private mutating func bindings() throws(ScriptRefusal) -> ScriptSort {
+  private mutating func bindings() throws(ScriptError) -> ScriptSort {
     var names: [ScriptToken] = []
     var variables: [Script.Function] = []
     try open()
@@ -137,7 +137,7 @@ extension ScriptReader {
     return try term(binding: names, to: variables).sort
   }
 
-  private mutating func quantifier(_ word: String) throws(ScriptRefusal) -> ScriptSort {
+  private mutating func quantifier(_ word: String) throws(ScriptError) -> ScriptSort {
     let variables = try variables()
     guard !variables.isEmpty else { throw refusal(.arguments(word)) }
     let bound = variables.map { newLocal($0.sort) }
@@ -150,7 +150,7 @@ extension ScriptReader {
 
   /// Parses a `match` expression, and translates it into nested `ite` terms with the datatype's
   /// testers and selectors. SMT-LIB defines the meaning of `match` by this translation.
-  private mutating func match() throws(ScriptRefusal) -> ScriptSort {
+  private mutating func match() throws(ScriptError) -> ScriptSort {
     output.append("(let (")
     let subject = try boundTerm()
     output.append(")")
@@ -178,12 +178,12 @@ extension ScriptReader {
 
   /// Parses the pattern of one case of a `match`. Returns the condition under which the case
   /// applies, the variables that the pattern binds, and the terms that are their values.
-  private mutating func pattern(of subject: Script.Function) throws(ScriptRefusal) -> (
+  private mutating func pattern(of subject: Script.Function) throws(ScriptError) -> (
     String, [ScriptToken], [Script.Function]
   ) {
     let isList = take(.open) != nil
     let token = try newName()
-    let names = isList ? try rest { (reader) throws(ScriptRefusal) in try reader.newName() } : []
+    let names = isList ? try rest { (reader) throws(ScriptError) in try reader.newName() } : []
     guard let constructor = script.functions[name(token)], let selectors = constructor.selectors
     else {
       if isList { throw unknown(token) }
@@ -207,7 +207,7 @@ extension ScriptReader {
   /// Parses an annotated term, `(! TERM ATTRIBUTES…)`. Keeps the attributes that guide the
   /// instantiation of quantifiers, and `:named` if the name occurs elsewhere in the script. All
   /// other attributes are dropped.
-  private mutating func annotation() throws(ScriptRefusal) -> ScriptSort {
+  private mutating func annotation() throws(ScriptError) -> ScriptSort {
     let start = output.count
     let before = expansion
     output.append("")

@@ -26,16 +26,16 @@ extension ScriptReader {
   }
 
   /// An error at a token, by default the current one.
-  func refusal(_ reason: ScriptRefusal.Reason, at token: ScriptToken? = nil) -> ScriptRefusal {
-    ScriptRefusal(reason, at: (token ?? current)?.start ?? bytes.count, in: bytes)
+  func refusal(_ reason: ScriptError.Reason, at token: ScriptToken? = nil) -> ScriptError {
+    ScriptError(reason, at: (token ?? current)?.start ?? bytes.count, in: bytes)
   }
 
-  func expected(_ due: ScriptRefusal.Expectation) -> ScriptRefusal {
+  func expected(_ due: ScriptError.Expectation) -> ScriptError {
     if current?.kind == .close, due == .command { return refusal(.unopened) }
     return refusal(.expected(due, found: shown(current)))
   }
 
-  func unknown(_ token: ScriptToken) -> ScriptRefusal {
+  func unknown(_ token: ScriptToken) -> ScriptError {
     let remedy = Vocabulary.remedy(for: word(token))
     return refusal(
       remedy.map { .misread(shown(token), remedy: $0) } ?? .unknown(shown(token)), at: token)
@@ -56,9 +56,9 @@ extension ScriptReader {
     return true
   }
 
-  mutating func open() throws(ScriptRefusal) { if take(.open) == nil { throw expected(.opening) } }
+  mutating func open() throws(ScriptError) { if take(.open) == nil { throw expected(.opening) } }
 
-  mutating func close() throws(ScriptRefusal) {
+  mutating func close() throws(ScriptError) {
     if take(.close) == nil { throw expected(.closing) }
   }
 
@@ -66,30 +66,30 @@ extension ScriptReader {
   var hasMore: Bool { current.map { $0.kind != .close } ?? false }
 
   /// Skips a token or a list.
-  mutating func skip() throws(ScriptRefusal) {
+  mutating func skip() throws(ScriptError) {
     guard take(.open) != nil else { return position += 1 }
     try skipRest()
     try close()
   }
 
-  mutating func skipRest() throws(ScriptRefusal) { while hasMore { try skip() } }
+  mutating func skipRest() throws(ScriptError) { while hasMore { try skip() } }
 
-  typealias Parser<Value> = (inout Self) throws(ScriptRefusal) -> Value
+  typealias Parser<Value> = (inout Self) throws(ScriptError) -> Value
 
   /// Parses the remaining elements of the current list, and consumes its closing parenthesis.
-  mutating func rest<Value>(_ element: Parser<Value>) throws(ScriptRefusal) -> [Value] {
+  mutating func rest<Value>(_ element: Parser<Value>) throws(ScriptError) -> [Value] {
     var values: [Value] = []
     while hasMore { values.append(try element(&self)) }
     try close()
     return values
   }
 
-  mutating func list<Value>(_ element: Parser<Value>) throws(ScriptRefusal) -> [Value] {
+  mutating func list<Value>(_ element: Parser<Value>) throws(ScriptError) -> [Value] {
     try open()
     return try rest(element)
   }
 
-  mutating func group<Value>(_ content: Parser<Value>) throws(ScriptRefusal) -> Value {
+  mutating func group<Value>(_ content: Parser<Value>) throws(ScriptError) -> Value {
     try open()
     let value = try content(&self)
     try close()
@@ -97,19 +97,19 @@ extension ScriptReader {
   }
 
   /// Parses a list whose elements are each in parentheses, such as `((x Int) (y Int))`.
-  mutating func groups<Value>(_ content: Parser<Value>) throws(ScriptRefusal) -> [Value] {
-    try list { (reader) throws(ScriptRefusal) in try reader.group(content) }
+  mutating func groups<Value>(_ content: Parser<Value>) throws(ScriptError) -> [Value] {
+    try list { (reader) throws(ScriptError) in try reader.group(content) }
   }
 
   mutating func symbol(
-    _ due: ScriptRefusal.Expectation = .name
-  ) throws(ScriptRefusal) -> ScriptToken {
+    _ due: ScriptError.Expectation = .name
+  ) throws(ScriptError) -> ScriptToken {
     guard let token = take(.symbol) ?? take(.quotedSymbol) else { throw expected(due) }
     return token
   }
 
   /// Parses a name that the script introduces.
-  mutating func newName() throws(ScriptRefusal) -> ScriptToken {
+  mutating func newName() throws(ScriptError) -> ScriptToken {
     let token = try symbol()
     guard name(token).count <= ScriptBounds.symbolBytes else {
       throw refusal(.tooMany(.symbolBytes, limit: ScriptBounds.symbolBytes), at: token)
@@ -121,8 +121,8 @@ extension ScriptReader {
   }
 
   mutating func numeral(
-    atMost limit: Int = ScriptBounds.index, _ quantity: ScriptRefusal.Quantity = .index
-  ) throws(ScriptRefusal) -> Int {
+    atMost limit: Int = ScriptBounds.index, _ quantity: ScriptError.Quantity = .index
+  ) throws(ScriptError) -> Int {
     guard let token = take(.numeral) else { throw expected(.numeral) }
     guard let value = Int(text(token)), value <= limit else {
       throw refusal(.tooMany(quantity, limit: limit), at: token)
@@ -132,7 +132,7 @@ extension ScriptReader {
 
   /// Adds `size` to the size that the script would have with all definitions expanded, and throws
   /// if that exceeds the limit. The same limit bounds the work of parsing the script.
-  mutating func grow(by size: Int) throws(ScriptRefusal) {
+  mutating func grow(by size: Int) throws(ScriptError) {
     expansion += size
     guard expansion <= ScriptBounds.expansion else {
       throw refusal(.tooMany(.expansion, limit: ScriptBounds.expansion))

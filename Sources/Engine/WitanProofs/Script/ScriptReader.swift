@@ -49,12 +49,12 @@ struct ScriptReader {
 
   /// Splits the text into tokens. Set `isFile` for a file that may contain many claims, to which
   /// higher size limits apply than to a single script.
-  init(_ bytes: [UInt8], isFile: Bool = false) throws(ScriptRefusal) {
+  init(_ bytes: [UInt8], isFile: Bool = false) throws(ScriptError) {
     self.bytes = bytes
     tokens = try ScriptLexer.tokens(of: bytes, isFile: isFile)
   }
 
-  mutating func claim() throws(ScriptRefusal) -> Script {
+  mutating func claim() throws(ScriptError) -> Script {
     for _ in 0..<ScriptBounds.commands {
       guard current != nil else { break }
       try command(commandName())
@@ -71,7 +71,7 @@ struct ScriptReader {
   /// Parses a witness, which must have a `define-fun` for each function that `claim` declares.
   /// Returns that script with the definitions in place of the declarations. A definition can use
   /// the script's sorts and the witness's earlier definitions.
-  mutating func witness(of claim: Script) throws(ScriptRefusal) -> Script {
+  mutating func witness(of claim: Script) throws(ScriptError) -> Script {
     script = claim
     isWitness = true
     script.commands.removeAll { $0.kind != .sort }
@@ -97,7 +97,7 @@ struct ScriptReader {
     return script
   }
 
-  mutating func commandName() throws(ScriptRefusal) -> ScriptToken {
+  mutating func commandName() throws(ScriptError) -> ScriptToken {
     guard let start = current?.start, take(.open) != nil else { throw expected(.command) }
     line += bytes[counted..<start].count { $0 == UInt8(ascii: "\n") }
     counted = start
@@ -109,7 +109,7 @@ struct ScriptReader {
     script.commands.append(Script.Command(kind: kind, text: text, line: line, start: counted))
   }
 
-  private mutating func command(_ word: ScriptToken) throws(ScriptRefusal) {
+  private mutating func command(_ word: ScriptToken) throws(ScriptError) {
     let command = text(word)
     defer { isEnded = isEnded || command == "exit" || command.hasPrefix("check-sat") }
     switch command {
@@ -126,12 +126,12 @@ struct ScriptReader {
     case "declare-const": _ = try declare(newName(), [], sort())
     case "declare-fun":
       _ = try declare(
-        newName(), list { (reader) throws(ScriptRefusal) in try reader.sort() }, sort())
+        newName(), list { (reader) throws(ScriptError) in try reader.sort() }, sort())
     case "define-const": try define((newName(), [], sort()))
     case "define-fun": try define(signature())
     case "define-fun-rec": try defineRecursively([signature()])
     case "define-funs-rec":
-      let signatures = try groups { (reader) throws(ScriptRefusal) in try reader.signature() }
+      let signatures = try groups { (reader) throws(ScriptError) in try reader.signature() }
       try open()
       try defineRecursively(signatures)
       try close()
@@ -141,14 +141,14 @@ struct ScriptReader {
         emit(.assertion, "(assert true)")
       }
     case "check-sat-assuming":
-      _ = try list { (reader) throws(ScriptRefusal) in try reader.assertion() }
+      _ = try list { (reader) throws(ScriptError) in try reader.assertion() }
     default: throw refusal(.command(shown(word)), at: word)
     }
   }
 
   /// Parses the keyword of a `set-option` command, and returns it in normalised form. Throws unless
   /// the option is known not to change the meaning of a formula.
-  mutating func option() throws(ScriptRefusal) -> String {
+  mutating func option() throws(ScriptError) -> String {
     guard let token = take(.keyword) else { throw expected(.keyword) }
     let name = text(token).dropFirst().lowercased().replacing("-", with: "_")
     guard Vocabulary.harmlessOptions.contains(name) else {
@@ -157,7 +157,7 @@ struct ScriptReader {
     return name
   }
 
-  private mutating func setInfo() throws(ScriptRefusal) {
+  private mutating func setInfo() throws(ScriptError) {
     guard let keyword = take(.keyword) else { throw expected(.keyword) }
     // Attributes that begin with `:witan-` are read only from the header at the start of a claim
     // file. Refuse them anywhere else, where they would be silently ignored.
@@ -171,7 +171,7 @@ struct ScriptReader {
     script.information.append(Script.Attribute(keyword: text(keyword), value: value))
   }
 
-  private mutating func assertion() throws(ScriptRefusal) {
+  private mutating func assertion() throws(ScriptError) {
     emit(.assertion, "(assert \(try body(over: [], of: .bool).text))")
   }
 
@@ -179,19 +179,19 @@ struct ScriptReader {
 
   private typealias Signature = (token: ScriptToken, variables: [Variable], result: ScriptSort)
 
-  private mutating func signature() throws(ScriptRefusal) -> Signature {
+  private mutating func signature() throws(ScriptError) -> Signature {
     try (newName(), variables(), sort())
   }
 
-  mutating func variables() throws(ScriptRefusal) -> [Variable] {
-    try groups { (reader) throws(ScriptRefusal) in try (reader.newName(), reader.sort()) }
+  mutating func variables() throws(ScriptError) -> [Variable] {
+    try groups { (reader) throws(ScriptError) in try (reader.newName(), reader.sort()) }
   }
 
   /// Registers a function under a newly generated name, which is passed to `make`. Throws if the
   /// script already has a function with the same written name, because overloading isn't supported.
   mutating func add(
     _ token: ScriptToken, _ make: (String) -> Script.Function
-  ) throws(ScriptRefusal) -> Script.Function {
+  ) throws(ScriptError) -> Script.Function {
     let function = make("f\(script.functions.count)")
     guard script.functions.updateValue(function, forKey: name(token)) == nil else {
       throw refusal(.declaredTwice(shown(token)), at: token)
@@ -202,7 +202,7 @@ struct ScriptReader {
 
   private mutating func declare(
     _ token: ScriptToken, _ parameters: [ScriptSort], _ result: ScriptSort
-  ) throws(ScriptRefusal) -> String {
+  ) throws(ScriptError) -> String {
     let function = try add(token) { .init(name: $0, parameters: parameters, result: result) }
     script.declarations.append(function)
     let head =
@@ -213,7 +213,7 @@ struct ScriptReader {
 
   private mutating func body(
     over variables: [Variable], of sort: ScriptSort
-  ) throws(ScriptRefusal) -> (variables: [Script.Function], text: String, size: Int) {
+  ) throws(ScriptError) -> (variables: [Script.Function], text: String, size: Int) {
     output = []
     localCount = 0
     let before = expansion
@@ -222,7 +222,7 @@ struct ScriptReader {
     return (bound, output.joined(), expansion - before)
   }
 
-  private mutating func define(_ signature: Signature) throws(ScriptRefusal) {
+  private mutating func define(_ signature: Signature) throws(ScriptError) {
     let (token, variables, result) = signature
     let body = try body(over: variables, of: result)
     let function = try add(token) {
@@ -236,7 +236,7 @@ struct ScriptReader {
   /// Parses a group of recursive definitions. Z3's own support for recursive functions ignores the
   /// budget. So the functions are only declared, and their bodies are kept as equations, which
   /// `addEquations()` asserts later.
-  private mutating func defineRecursively(_ signatures: [Signature]) throws(ScriptRefusal) {
+  private mutating func defineRecursively(_ signatures: [Signature]) throws(ScriptError) {
     var names: [String] = []
     for (token, variables, result) in signatures {
       names.append(try declare(token, variables.map(\.sort), result))

@@ -32,7 +32,7 @@ struct ScriptSplitter {
 
   /// Returns the scripts of a file. A file with no `check-sat`, or with a single one and no scopes
   /// or resets, is returned unchanged as one script.
-  static func scripts(in bytes: [UInt8]) throws(ScriptRefusal) -> [[UInt8]] {
+  static func scripts(in bytes: [UInt8]) throws(ScriptError) -> [[UInt8]] {
     var splitter = ScriptSplitter(reader: try ScriptReader(bytes, isFile: true))
     while let start = splitter.reader.current?.start { try splitter.readCommand(at: start) }
     guard splitter.scripts.count > (splitter.hasScopes ? 0 : 1) else { return [bytes] }
@@ -42,7 +42,7 @@ struct ScriptSplitter {
 
   private init(reader: ScriptReader) { self.reader = reader }
 
-  private mutating func readCommand(at start: Int) throws(ScriptRefusal) {
+  private mutating func readCommand(at start: Int) throws(ScriptError) {
     let word = try reader.commandName()
     let name = reader.text(word)
     guard !hasExited || Vocabulary.queries.contains(name) else {
@@ -78,7 +78,7 @@ struct ScriptSplitter {
     }
   }
 
-  private mutating func changeScope(_ name: String, at word: ScriptToken) throws(ScriptRefusal) {
+  private mutating func changeScope(_ name: String, at word: ScriptToken) throws(ScriptError) {
     let count = try !name.hasPrefix("reset") && reader.hasMore ? reader.numeral() : 1
     try reader.close()
     hasScopes = true
@@ -101,7 +101,7 @@ struct ScriptSplitter {
     }
   }
 
-  private mutating func addScript(asking question: Command) throws(ScriptRefusal) {
+  private mutating func addScript(asking question: Command) throws(ScriptError) {
     guard scripts.count < Self.checkLimit else {
       throw reader.refusal(.tooMany(.checks, limit: Self.checkLimit), at: question.word)
     }

@@ -24,15 +24,15 @@ struct ScriptLexer {
 
   static func tokens(
     of bytes: [UInt8], isFile: Bool = false
-  ) throws(ScriptRefusal) -> [ScriptToken] {
+  ) throws(ScriptError) -> [ScriptToken] {
     guard isFile || bytes.count <= ScriptBounds.bytes else {
-      throw ScriptRefusal(.tooLong(bytes.count), at: 0, in: [])
+      throw ScriptError(.tooLong(bytes.count), at: 0, in: [])
     }
     guard bytes.count <= ScriptBounds.fileBytes else {
-      throw ScriptRefusal(.tooMany(.fileBytes, limit: ScriptBounds.fileBytes), at: 0, in: [])
+      throw ScriptError(.tooMany(.fileBytes, limit: ScriptBounds.fileBytes), at: 0, in: [])
     }
-    if let fault = firstInvalidUTF8(in: bytes) {
-      throw ScriptRefusal(.invalidUTF8, at: fault, in: bytes)
+    if let error = firstInvalidUTF8(in: bytes) {
+      throw ScriptError(.invalidUTF8, at: error, in: bytes)
     }
     var lexer = ScriptLexer(bytes)
     var tokens: [ScriptToken] = []
@@ -42,10 +42,10 @@ struct ScriptLexer {
       depth = max(0, depth + (token.kind == .open ? 1 : token.kind == .close ? -1 : 0))
       // The limit applies to terms, so allow one more level for the parentheses of the command.
       guard depth <= ScriptBounds.depth + 1 else {
-        throw ScriptRefusal(.tooMany(.depth, limit: ScriptBounds.depth), at: token.start, in: bytes)
+        throw ScriptError(.tooMany(.depth, limit: ScriptBounds.depth), at: token.start, in: bytes)
       }
       guard isFile || tokens.count < ScriptBounds.tokens else {
-        throw ScriptRefusal(
+        throw ScriptError(
           .tooMany(.tokens, limit: ScriptBounds.tokens), at: token.start, in: bytes)
       }
       tokens.append(token)
@@ -53,7 +53,7 @@ struct ScriptLexer {
     return tokens
   }
 
-  private mutating func next() throws(ScriptRefusal) -> ScriptToken? {
+  private mutating func next() throws(ScriptError) -> ScriptToken? {
     try skipBlanks()
     guard offset < bytes.count else { return nil }
     let start = offset
@@ -73,7 +73,7 @@ struct ScriptLexer {
     }
   }
 
-  private mutating func skipBlanks() throws(ScriptRefusal) {
+  private mutating func skipBlanks() throws(ScriptError) {
     while offset < bytes.count {
       if bytes[offset].isBlank {
         try checkPrintable()
@@ -98,7 +98,7 @@ struct ScriptLexer {
 
   /// Scans a string literal. Within it, two quotes in a row stand for one, and don't end the
   /// string.
-  private mutating func string() throws(ScriptRefusal) -> ScriptToken {
+  private mutating func string() throws(ScriptError) -> ScriptToken {
     let start = offset
     offset += 1
     while offset < bytes.count {
@@ -114,7 +114,7 @@ struct ScriptLexer {
     throw refusal(.unclosed(.string), at: start)
   }
 
-  private mutating func quotedSymbol() throws(ScriptRefusal) -> ScriptToken {
+  private mutating func quotedSymbol() throws(ScriptError) -> ScriptToken {
     let start = offset
     offset += 1
     while offset < bytes.count {
@@ -131,7 +131,7 @@ struct ScriptLexer {
     throw refusal(.unclosed(.quotedSymbol), at: start)
   }
 
-  private mutating func bits() throws(ScriptRefusal) -> ScriptToken {
+  private mutating func bits() throws(ScriptError) -> ScriptToken {
     let start = offset
     let radix = start + 1 < bytes.count ? bytes[start + 1] : 0
     let kind: ScriptToken.Kind
@@ -151,7 +151,7 @@ struct ScriptLexer {
     return ScriptToken(kind: kind, start: start, end: offset)
   }
 
-  private mutating func number() throws(ScriptRefusal) -> ScriptToken {
+  private mutating func number() throws(ScriptError) -> ScriptToken {
     let start = offset
     skipDigits()
     guard offset - start == 1 || bytes[start] != UInt8(ascii: "0") else {
@@ -173,7 +173,7 @@ struct ScriptLexer {
     while offset < bytes.count, bytes[offset].isDigit { offset += 1 }
   }
 
-  private func checkNumberEnds(from start: Int, digits: Int) throws(ScriptRefusal) {
+  private func checkNumberEnds(from start: Int, digits: Int) throws(ScriptError) {
     let isFollowed = offset < bytes.count && bytes[offset].isSymbolByte
     guard digits > 0, !isFollowed else { throw refusal(.malformedNumber, at: start) }
     guard digits <= ScriptBounds.digits else {
@@ -183,7 +183,7 @@ struct ScriptLexer {
 
   private mutating func word(
     _ kind: ScriptToken.Kind, from start: Int
-  ) throws(ScriptRefusal) -> ScriptToken {
+  ) throws(ScriptError) -> ScriptToken {
     let first = offset
     while offset < bytes.count, bytes[offset].isSymbolByte { offset += 1 }
     guard offset > first else { throw refusal(.character(bytes[start]), at: start) }
@@ -199,7 +199,7 @@ struct ScriptLexer {
     return ScriptToken(kind: kind, start: start, end: offset)
   }
 
-  private func checkPrintable() throws(ScriptRefusal) {
+  private func checkPrintable() throws(ScriptError) {
     let byte = bytes[offset]
     // Refuse a carriage return that no line feed follows. It can hide text when the script is shown
     // in a terminal, and solvers disagree on whether it ends a comment.
@@ -210,8 +210,8 @@ struct ScriptLexer {
     }
   }
 
-  private func refusal(_ reason: ScriptRefusal.Reason, at offset: Int) -> ScriptRefusal {
-    ScriptRefusal(reason, at: offset, in: bytes)
+  private func refusal(_ reason: ScriptError.Reason, at offset: Int) -> ScriptError {
+    ScriptError(reason, at: offset, in: bytes)
   }
 
   private static func firstInvalidUTF8(in bytes: [UInt8]) -> Int? {
@@ -229,7 +229,7 @@ struct ScriptLexer {
   }
 }
 
-extension ScriptRefusal {
+extension ScriptError {
   /// Computes line and column from a byte offset.
   init(_ reason: Reason, at offset: Int, in bytes: [UInt8]) {
     let before = bytes.prefix(offset)

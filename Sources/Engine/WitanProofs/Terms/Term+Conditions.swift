@@ -1,7 +1,7 @@
 /// Parses and evaluates conditions that untrusted users write. An application can use the same term
 /// in a claim and evaluate it later, so that what was proved is also what runs.
 extension Term {
-  public struct InvalidCondition: Error, Equatable, CustomStringConvertible {
+  public struct ConditionError: Error, Equatable, CustomStringConvertible {
     public let description: String
   }
 
@@ -15,9 +15,9 @@ extension Term {
   /// is multiplied out. `allowsProducts` lifts both limits: use it only for authors that you trust.
   public init(
     condition: String, over variables: [String], allowsProducts: Bool = false
-  ) throws(InvalidCondition) {
+  ) throws(ConditionError) {
     guard condition.utf8.count <= 500 else {
-      throw InvalidCondition(description: "the condition exceeds 500 bytes")
+      throw ConditionError(description: "the condition exceeds 500 bytes")
     }
     var reader = ConditionReader(
       rest: Array(condition.utf8)[...], variables: variables, allowsProducts: allowsProducts)
@@ -86,7 +86,7 @@ private struct ConditionReader {
       (["+": "+", "-": "-"], .int, .int), (["*": "*"], .int, .int),
     ]
 
-  mutating func part(level: Int = 0) throws(Term.InvalidCondition) -> Part {
+  mutating func part(level: Int = 0) throws(Term.ConditionError) -> Part {
     guard level < Self.levels.count else { return try operand() }
     let (operators, operand, result) = Self.levels[level]
     var left = try part(level: level + 1)
@@ -105,7 +105,7 @@ private struct ConditionReader {
 
   private func magnitude(
     of left: Part, and right: Part, isProduct: Bool
-  ) throws(Term.InvalidCondition) -> UInt64 {
+  ) throws(Term.ConditionError) -> UInt64 {
     if isProduct, left.hasVariable, right.hasVariable {
       throw expected("a constant factor", "before")
     }
@@ -117,7 +117,7 @@ private struct ConditionReader {
     return magnitude
   }
 
-  private mutating func operand() throws(Term.InvalidCondition) -> Part {
+  private mutating func operand() throws(Term.ConditionError) -> Part {
     depth += 1
     operands += 1
     defer { depth -= 1 }
@@ -153,15 +153,15 @@ private struct ConditionReader {
   }
 
   @discardableResult
-  func require(_ sort: Sort, of term: Term) throws(Term.InvalidCondition) -> Term {
+  func require(_ sort: Sort, of term: Term) throws(Term.ConditionError) -> Term {
     guard term.sort == sort else {
       throw expected(sort == .int ? "a number" : "a comparison", "before")
     }
     return term
   }
 
-  func expected(_ part: String, _ place: String = "at") -> Term.InvalidCondition {
-    Term.InvalidCondition(
+  func expected(_ part: String, _ place: String = "at") -> Term.ConditionError {
+    Term.ConditionError(
       description: "the condition needs \(part) \(place) column \(rest.startIndex + 1)")
   }
 }

@@ -16,7 +16,7 @@ public struct Model: ~Copyable {
 
   /// The value of a term in this model, as SMT-LIB text. Constants that the model doesn't assign
   /// get arbitrary values.
-  public func value(of term: Term) throws(SolverFault) -> String {
+  public func value(of term: Term) throws(SolverError) -> String {
     try value(of: term.text, sort: "\(term.sort)", declarations: term.declarations)
   }
 
@@ -24,13 +24,13 @@ public struct Model: ~Copyable {
   /// `declarations` are the commands that declare the names in it.
   func value(
     of text: String, sort: String, declarations: [String]
-  ) throws(SolverFault) -> String {
+  ) throws(SolverError) -> String {
     // Z3 parses only assertions, so wrap the expression in an equation and extract it again.
     let question = "(declare-fun |witan value| () \(sort))"
     let equation = "(assert (= |witan value| \(text)))"
     var answer: String?
     let script = (declarations + [question, equation]).joined(separator: "\n")
-    try context.forEachAssertion(of: script) { (equation) throws(SolverFault) in
+    try context.forEachAssertion(of: script) { (equation) throws(SolverError) in
       let expression = Z3_get_app_arg(context.raw, Z3_to_app(context.raw, equation), 1)
       var value: Z3_ast?
       let isKnown = Z3_model_eval(context.raw, raw, expression, true, &value)

@@ -21,9 +21,9 @@ public struct Solver: ~Copyable {
   /// Creates a solver. The budget limits each check, in units of Z3's resource counter.
   public init(
     in context: SolverContext, strategy: SolverStrategy = .general, budget: UInt32? = nil
-  ) throws(SolverFault) {
+  ) throws(SolverError) {
     let solver = try strategy.makeSolver(in: context)
-    do throws(SolverFault) { try Self.configure(solver, strategy, budget, in: context) } catch {
+    do throws(SolverError) { try Self.configure(solver, strategy, budget, in: context) } catch {
       Z3_solver_dec_ref(context.raw, solver)
       throw error
     }
@@ -34,7 +34,7 @@ public struct Solver: ~Copyable {
 
   private static func configure(
     _ solver: Z3_solver, _ strategy: SolverStrategy, _ budget: UInt32?, in context: SolverContext
-  ) throws(SolverFault) {
+  ) throws(SolverError) {
     let parameters = Z3_mk_params(context.raw)
     Z3_params_inc_ref(context.raw, parameters)
     defer { Z3_params_dec_ref(context.raw, parameters) }
@@ -67,29 +67,29 @@ public struct Solver: ~Copyable {
   }
 
   /// Adds all assertions of a script.
-  public func add(_ script: Script) throws(SolverFault) {
-    do throws(SolverFault) { try add(text: script.solverText) } catch {
+  public func add(_ script: Script) throws(SolverError) {
+    do throws(SolverError) { try add(text: script.solverText) } catch {
       throw script.placing(error)
     }
   }
 
-  public func add(_ term: Term) throws(SolverFault) {
+  public func add(_ term: Term) throws(SolverError) {
     try add(text: Self.text(of: term))
   }
 
   /// Adds an assertion with a name that ``unsatCore()`` reports.
-  public func add(_ term: Term, named name: String) throws(SolverFault) {
+  public func add(_ term: Term, named name: String) throws(SolverError) {
     let tracker = Z3_mk_const(context.raw, context.symbol(name), Z3_mk_bool_sort(context.raw))
     try context.check()
     let text = Self.text(of: term)
-    try context.forEachAssertion(of: text, isSearched: true) { (assertion) throws(SolverFault) in
+    try context.forEachAssertion(of: text, isSearched: true) { (assertion) throws(SolverError) in
       Z3_solver_assert_and_track(context.raw, raw, assertion, tracker)
       try context.check()
     }
   }
 
-  func add(text: String) throws(SolverFault) {
-    try context.forEachAssertion(of: text, isSearched: true) { (assertion) throws(SolverFault) in
+  func add(text: String) throws(SolverError) {
+    try context.forEachAssertion(of: text, isSearched: true) { (assertion) throws(SolverError) in
       Z3_solver_assert(context.raw, raw, assertion)
       try context.check()
     }
@@ -100,7 +100,7 @@ public struct Solver: ~Copyable {
   }
 
   /// Checks whether the assertions are satisfiable.
-  public func check() throws(SolverFault) -> Satisfiability {
+  public func check() throws(SolverError) -> Satisfiability {
     let before = resources
     let answer = Z3_solver_check(context.raw, raw)
     try context.check()
@@ -119,7 +119,7 @@ public struct Solver: ~Copyable {
   }
 
   /// The satisfying assignment. Call it after a check that returned `sat`.
-  public func model() throws(SolverFault) -> Model {
+  public func model() throws(SolverError) -> Model {
     let model = Z3_solver_get_model(context.raw, raw)
     try context.check()
     guard let model else { throw .failed("it gives no model") }
@@ -127,7 +127,7 @@ public struct Solver: ~Copyable {
   }
 
   /// The names of contradicting assertions, sorted. Call it after a check that returned `unsat`.
-  public func unsatCore() throws(SolverFault) -> [String] {
+  public func unsatCore() throws(SolverError) -> [String] {
     let core = Z3_solver_get_unsat_core(context.raw, raw)
     try context.check()
     Z3_ast_vector_inc_ref(context.raw, core)

@@ -13,7 +13,7 @@ public final class SolverContext {
   let raw: Z3_context
 
   /// Creates a context with fixed settings, independent of files and environment variables.
-  public init() throws(SolverFault) {
+  public init() throws(SolverError) {
     Self.silence
     let configuration = Z3_mk_config()
     defer { Z3_del_config(configuration) }
@@ -44,7 +44,7 @@ public final class SolverContext {
   private static let silence: Void = Z3_toggle_warning_messages(false)
 
   /// Throws the error of the last call, if any.
-  func check() throws(SolverFault) {
+  func check() throws(SolverError) {
     let code = Z3_get_error_code(raw)
     guard code != Z3_OK else { return }
     if code == Z3_MEMOUT_FAIL { throw .outOfMemory }
@@ -55,7 +55,7 @@ public final class SolverContext {
   }
 
   /// Parses messages such as `(error "line 3 column 9: unknown constant y")`.
-  private static func illFormed(_ message: String) -> SolverFault {
+  private static func illFormed(_ message: String) -> SolverError {
     var text = message.prefix { $0 != "\n" }.prefix(300)
     if text.hasPrefix("(error \"") { text = text.dropFirst(8) }
     if text.hasSuffix("\")") { text = text.dropLast(2) }
@@ -71,8 +71,8 @@ public final class SolverContext {
   /// `isSearched` if Z3 will search for a solution instead of only evaluating the assertions.
   /// Constant arrays that Z3's search handles wrongly are then rejected.
   func forEachAssertion(
-    of text: String, isSearched: Bool = false, _ body: (Z3_ast) throws(SolverFault) -> Void
-  ) throws(SolverFault) {
+    of text: String, isSearched: Bool = false, _ body: (Z3_ast) throws(SolverError) -> Void
+  ) throws(SolverError) {
     let vector = Z3_parse_smtlib2_string(raw, text, 0, nil, nil, 0, nil, nil)
     try check()
     Z3_ast_vector_inc_ref(raw, vector)

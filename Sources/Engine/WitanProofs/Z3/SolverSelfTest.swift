@@ -7,7 +7,7 @@ import Witan
 /// require their solvers to count the same number of steps for a claim.
 package enum SolverSelfTest {
   /// The reason why the library in this process must not judge claims, or nil.
-  package static func findFault(asking judge: some Adjudicator = Judge()) -> String? {
+  package static func findProblem(asking judge: some Adjudicator = Judge()) -> String? {
     let version = SolverVersion.loaded
     guard version >= .debian12 else {
       return

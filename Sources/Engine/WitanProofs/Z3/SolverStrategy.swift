@@ -39,7 +39,7 @@ public enum SolverStrategy: Hashable, Sendable {
     "bit-blast", "simplify", "sat",
   ]
 
-  func makeSolver(in context: SolverContext) throws(SolverFault) -> Z3_solver {
+  func makeSolver(in context: SolverContext) throws(SolverError) -> Z3_solver {
     let solver: Z3_solver?
     switch self {
     case .general, .polynomials, .patterns: solver = Z3_mk_simple_solver(context.raw)
@@ -53,7 +53,7 @@ public enum SolverStrategy: Hashable, Sendable {
 
   private static func pipeline(
     _ steps: [String], in context: SolverContext
-  ) throws(SolverFault) -> Z3_solver? {
+  ) throws(SolverError) -> Z3_solver? {
     var whole: Z3_tactic?
     for step in steps {
       let next = Z3_mk_tactic(context.raw, step)

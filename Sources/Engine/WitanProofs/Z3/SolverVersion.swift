@@ -32,7 +32,7 @@ package struct SolverVersion: Hashable, Comparable, Sendable, CustomStringConver
 extension SolverVersion: Canonical {
   package func encode(to writer: inout ByteWriter) { for part in parts { writer.write(part) } }
 
-  package init(from reader: inout ByteReader) throws(Malformed) {
+  package init(from reader: inout ByteReader) throws(FormatError) {
     parts = try [reader.readUInt32(), reader.readUInt32(), reader.readUInt32()]
   }
 }

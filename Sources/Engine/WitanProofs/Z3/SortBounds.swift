@@ -19,7 +19,7 @@ struct SortBounds {
   }
 
   /// Throws if the assertion contains a constant array whose index sort Z3 handles wrongly.
-  mutating func check(_ assertion: Z3_ast) throws(SolverFault) {
+  mutating func check(_ assertion: Z3_ast) throws(SolverError) {
     var open = isSearched ? [assertion] : []
     while let term = open.popLast() {
       guard seen.insert(Z3_get_ast_id(context.raw, term)).inserted else { continue }
@@ -53,7 +53,7 @@ struct SortBounds {
   /// Rejects a constant array whose index sort is finite, but of a size that Z3 4.8.12 doesn't
   /// know. Z3 assumes that such a sort is infinite, and wrongly proves that stores can't overwrite
   /// all of the array's elements.
-  private mutating func checkPlaces(of term: Z3_ast) throws(SolverFault) {
+  private mutating func checkPlaces(of term: Z3_ast) throws(SolverError) {
     guard Z3_get_ast_kind(context.raw, term) == Z3_APP_AST,
       let function = Z3_get_app_decl(context.raw, Z3_to_app(context.raw, term)),
       Z3_get_decl_kind(context.raw, function) == Z3_OP_CONST_ARRAY

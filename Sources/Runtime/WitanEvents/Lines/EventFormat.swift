@@ -9,9 +9,9 @@ public enum EventFormat: String, CaseIterable, Sendable {
   /// A table with fixed columns, for spreadsheets and data frames. Only the dashboard reads it.
   case csv
 
-  public init(of path: String) throws(Diagnostic) {
+  public init(of path: String) throws(WitanError) {
     guard let format = Self.allCases.first(where: { path.hasSuffix(".\($0.rawValue)") }) else {
-      throw Diagnostic(
+      throw WitanError(
         path, problem: "its extension isn't a format",
         remedy: "give a name that ends in .sqlite, .jsonl or .csv")
     }

@@ -191,7 +191,7 @@ private final class FieldEncoder: Encoder {
 }
 
 private struct FieldDecoder: Decoder {
-  private struct Invalid: Error {}
+  private struct InvalidFieldError: Error {}
 
   let caseName: String
   let fields: JSON
@@ -202,8 +202,10 @@ private struct FieldDecoder: Decoder {
     KeyedDecodingContainer(Fields(decoder: self))
   }
 
-  func unkeyedContainer() throws -> any UnkeyedDecodingContainer { throw Invalid() }
-  func singleValueContainer() throws -> any SingleValueDecodingContainer { throw Invalid() }
+  func unkeyedContainer() throws -> any UnkeyedDecodingContainer { throw InvalidFieldError() }
+  func singleValueContainer() throws -> any SingleValueDecodingContainer {
+    throw InvalidFieldError()
+  }
 
   private struct Fields<Key: CodingKey>: KeyedDecodingContainerProtocol {
     let decoder: FieldDecoder
@@ -222,11 +224,11 @@ private struct FieldDecoder: Decoder {
       } else if type == [UInt8].self {
         value = field.string.flatMap(Hex.decode)
       } else if type == [Int].self {
-        value = try field.array?.map { try Int(field: $0) ?? { throw Invalid() }() }
+        value = try field.array?.map { try Int(field: $0) ?? { throw InvalidFieldError() }() }
       } else {
         return try Value(from: decoder)
       }
-      guard let value = value as? Value else { throw Invalid() }
+      guard let value = value as? Value else { throw InvalidFieldError() }
       return value
     }
 
@@ -235,7 +237,7 @@ private struct FieldDecoder: Decoder {
     { decoder.container(keyedBy: type) }
 
     func nestedUnkeyedContainer(forKey key: Key) throws -> any UnkeyedDecodingContainer {
-      throw Invalid()
+      throw InvalidFieldError()
     }
 
     func superDecoder() -> any Decoder { decoder }

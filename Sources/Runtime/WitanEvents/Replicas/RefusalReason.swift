@@ -1,6 +1,6 @@
 import Witan
 
-/// The reason for which a replica refused a message, as events record it: a `Rejection` without
+/// The reason for which a replica refused a message, as events record it: a `MessageError` without
 /// its details.
 public enum RefusalReason: String, Sendable, Codable, CaseIterable {
   case malformed
@@ -34,7 +34,7 @@ public enum RefusalReason: String, Sendable, Codable, CaseIterable {
   case relayed
   case superseded
 
-  public init(_ rejection: Rejection) {
+  public init(_ rejection: MessageError) {
     self =
       switch rejection {
       case .malformed: .malformed

@@ -95,7 +95,7 @@ public struct History: Sendable {
     try Self.requireNoProblem(verifier)
     if let rehearsal { return rehearsal }
     guard verifier.state != nil else { throw Self.lackOfRevision(verifier.report) }
-    throw Diagnostic(
+    throw WitanError(
       "this program has no revision after the one that the network runs",
       remedy: "use the program with the next revision")
   }
@@ -116,8 +116,8 @@ public struct History: Sendable {
     guard verifier.report.problems.isEmpty else { throw HistoryError(verifier.report) }
   }
 
-  private static func lackOfRevision(_ report: HistoryReport) -> Diagnostic {
-    Diagnostic(
+  private static func lackOfRevision(_ report: HistoryReport) -> WitanError {
+    WitanError(
       "this program lacks \(report.missingRevision.map { "revision \($0)" } ?? "the state's revision")",
       remedy: "use a program that has it, or begin with a backup from after its end")
   }
@@ -130,7 +130,7 @@ public struct History: Sendable {
         includingDistrusted: false)
       guard let start = HistoryVerifier.Start(source, of: genesis, trusted: trusted, scheme: scheme)
       else {
-        throw Diagnostic(
+        throw WitanError(
           "it has no whole state that this network has certified",
           remedy: "check it with witan node doctor, and that the genesis is its network's", in: path
         )
@@ -138,7 +138,7 @@ public struct History: Sendable {
       return start
     }
     guard start != nil || genesis.predecessor == nil else {
-      throw Diagnostic(
+      throw WitanError(
         "the genesis continues another network, and has only the digest of its first state",
         remedy: "begin with a backup of that state, or of a later one")
     }
@@ -146,7 +146,7 @@ public struct History: Sendable {
       start != nil || genesis.mayLackFirstState(application)
         || application.root == genesis.applicationRoot
     else {
-      throw Diagnostic(
+      throw WitanError(
         "the application's first state isn't the one that the genesis names",
         remedy: "start it as the members do")
     }
@@ -156,7 +156,7 @@ public struct History: Sendable {
       upTo: lastBlock, scratch: try ScratchPages(below: scratchFolder), scheme: scheme,
       inParallel: Self.inParallel)
     if let lastBlock, lastBlock < verifier.report.lastBlock {
-      throw Diagnostic(
+      throw WitanError(
         "block \(lastBlock) is before the first state, which follows block \(verifier.report.lastBlock)",
         remedy: "begin with an earlier backup, or with the genesis")
     }
@@ -199,7 +199,7 @@ public struct History: Sendable {
     if let name = ["journal", DataFolder.backupName].first(where: all.contains) {
       files += try journal(name, in: folder)
     } else if files.isEmpty {
-      throw Diagnostic(
+      throw WitanError(
         "it has no files of history", remedy: "give the folder of a node's --history", in: path)
     }
     return files
@@ -211,7 +211,7 @@ public struct History: Sendable {
     guard let size = folder.system.status(of: folder.file(name))?.size else { return ([], true) }
     guard size <= fileLimit else { return ([], false) }
     var records: [[UInt8]] = []
-    do { try folder.readRecordFile(name) { records += $0 } } catch is Diagnostic {
+    do { try folder.readRecordFile(name) { records += $0 } } catch is WitanError {
       return (records, false)
     }
     return (records, true)

@@ -87,7 +87,7 @@ final class HistoryFolder {
   /// The size of this node's files that are in the folder, as of the last one that was finished.
   var bytes: Int { finishedBytes + (part?.records?.size ?? 0) }
 
-  /// Returns when the records are durable. After `DiskFull`, it can be called again with them.
+  /// Returns when the records are durable. After `DiskFullError`, it can be called again with them.
   func append(_ records: [HistoryRecord]) throws {
     if needsNewPart(for: records) { try beginPart() }
     try part?.records?.append(records.map(\.encoded))
@@ -138,7 +138,7 @@ final class HistoryFolder {
       records = try RecordFile(reading: file, step: limits.growthBytes) { batch, _ in
         found += batch.compactMap { try? HistoryRecord(decoding: $0) }
       }
-    } catch let error as Diagnostic where error.cause == .damage {
+    } catch let error as WitanError where error.cause == .damage {
       log(.error, "\(error.problem); the history continues in another file")
     }
     part = OpenPart(name: name, records: records)

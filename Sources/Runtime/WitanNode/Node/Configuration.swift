@@ -75,19 +75,19 @@ public struct NodeConfiguration: Sendable {
 extension NodeConfiguration {
   /// The replica's ID. Throws if the genesis has no member with its key.
   public var id: ReplicaID {
-    get throws(Diagnostic) {
+    get throws(WitanError) {
       let member = (genesis.members.members + genesis.followers).first { $0.key == key.publicKey }
       guard let id = identity ?? member?.id else {
-        throw Diagnostic(
+        throw WitanError(
           "the genesis has no member with the key \(key.publicKey)",
           remedy:
             "use a member's key, or give the ID of a follower or of a replica that joins later")
       }
       guard sources[id] == nil else {
-        throw Diagnostic("\(id) can't follow itself", remedy: "give other nodes as its sources")
+        throw WitanError("\(id) can't follow itself", remedy: "give other nodes as its sources")
       }
       guard callsThrough.isEmpty || !sources.isEmpty else {
-        throw Diagnostic(
+        throw WitanError(
           "only a follower calls through other nodes", remedy: "give its sources, or leave that out"
         )
       }
@@ -98,7 +98,7 @@ extension NodeConfiguration {
   package var knownNodes: [ReplicaID: Address] { peers.merging(sources) { peer, _ in peer } }
 
   /// The network that the node uses.
-  package func makeTransport() throws(Diagnostic) -> any Transport {
+  package func makeTransport() throws(WitanError) -> any Transport {
     if let transport { return transport }
     return try TCPTransport(
       genesis: genesis, identity: id, key: key, listening: address, advertising: advertisedAddress,

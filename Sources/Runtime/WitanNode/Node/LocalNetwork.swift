@@ -93,7 +93,7 @@ public final class LocalNetwork<App: ReplicatedApplication>: Sendable {
   /// Starts a stopped node again, with its data and address.
   public func start(_ index: Int) async throws {
     guard keys.indices.contains(index), state.withLock({ $0.tasks[index] == nil }) else {
-      throw Diagnostic("the network has no stopped node \(index)", remedy: "stop it first")
+      throw WitanError("the network has no stopped node \(index)", remedy: "stop it first")
     }
     let id = ReplicaID(UInt32(index))
     let configuration = NodeConfiguration(

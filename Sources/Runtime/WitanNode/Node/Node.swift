@@ -40,7 +40,7 @@ public final class Node<App: ReplicatedApplication>: Sendable {
       configuration.genesis.mayLackFirstState(application)
         || application.root == configuration.genesis.applicationRoot
     else {
-      throw Diagnostic(
+      throw WitanError(
         "the application's first state isn't the one that the genesis names",
         remedy: "start it as the other members do")
     }
@@ -61,7 +61,7 @@ public final class Node<App: ReplicatedApplication>: Sendable {
   /// only once: create another one to start again.
   public func run() async throws {
     guard published.begin() else {
-      throw Diagnostic("this node has already run", remedy: "create another one")
+      throw WitanError("this node has already run", remedy: "create another one")
     }
     try await withTaskCancellationHandler {
       try await withCheckedThrowingContinuation { (end: CheckedContinuation<Void, any Error>) in
@@ -90,7 +90,7 @@ public final class Node<App: ReplicatedApplication>: Sendable {
       let stuck = watch.look()
       published.update { $0.stuckBlock = stuck }
       guard let stuck, mailbox.isStopping else { continue }
-      throw Diagnostic.environment(
+      throw WitanError.environment(
         "the node stops while the application still executes block \(stuck)",
         remedy: ExecutionWatch.remedy)
     }
@@ -141,7 +141,7 @@ public final class Node<App: ReplicatedApplication>: Sendable {
     let stored = try openStorage()
     let isRecovered = stored?.first == Journal.Owner(successor: genesis.digest).record
     if stored == [] || isRecovered, JournalMemory(of: owner.record)?.ends.mayHaveVoted == true {
-      throw Diagnostic(
+      throw WitanError(
         "the data folder is newly initialised, but \(identity) has run in this network before",
         remedy:
           "give its earlier folder, or an empty one if that is lost; to begin anew, create another genesis"
@@ -150,16 +150,16 @@ public final class Node<App: ReplicatedApplication>: Sendable {
     if stored == [], genesis.predecessor != nil,
       genesis.members.members.contains(where: { $0.key == configuration.key.publicKey })
     {
-      throw Diagnostic(
+      throw WitanError(
         "the genesis continues another network, and an empty folder can't show that it does so truthfully",
         remedy: DataFolder.remedy)
     }
     let records: [Journal.Record]?
     do { records = try stored.map(owner.records) } catch {
       throw error == .unknownFormat
-        ? Diagnostic.environment(
+        ? WitanError.environment(
           "\(error)", remedy: "run the version of Witan that wrote it, or a later one")
-        : Diagnostic(
+        : WitanError(
           "\(error)", remedy: "give \(identity) its own data, or an empty folder if that is lost")
     }
     if isRecovered, let stored {
@@ -230,7 +230,7 @@ public final class Node<App: ReplicatedApplication>: Sendable {
     for await value in values { return value }
     try Task.checkCancellation()
     throw failure.withLock { $0 }
-      ?? Diagnostic("the node has stopped", remedy: "create another one")
+      ?? WitanError("the node has stopped", remedy: "create another one")
   }
 
   /// Passes a request to this replica and to all others, as its client would.

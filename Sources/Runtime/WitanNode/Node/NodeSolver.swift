@@ -12,16 +12,16 @@ package protocol NodeSolver: Sendable {
 
 /// `WitanNodeProofs` adds this conformance to `Claim`, so that other nodes need no Z3.
 package protocol JudgedByWorkers {
-  static func makeSolver(for configuration: NodeConfiguration) throws(Diagnostic) -> any NodeSolver
+  static func makeSolver(for configuration: NodeConfiguration) throws(WitanError) -> any NodeSolver
 }
 
 extension NodeConfiguration {
   /// Nil for an application without claims.
-  func makeSolver(for application: Deployment) throws(Diagnostic) -> (any NodeSolver)? {
+  func makeSolver(for application: Deployment) throws(WitanError) -> (any NodeSolver)? {
     guard let obligation = application.obligation else { return nil }
     if let solver { return solver }
     guard let claim = obligation as? any JudgedByWorkers.Type else {
-      throw Diagnostic(
+      throw WitanError(
         "the application has claims, and the node can't judge them",
         remedy: "depend on the product WitanProofs")
     }

@@ -34,7 +34,7 @@ struct PatientStorage: PageStore {
         published.update { $0.isDiskFull = false }
         log(.notice, "the disk has space again: the node continues")
         return result
-      } catch let error as DiskFull where published.status.isRunning {
+      } catch let error as DiskFullError where published.status.isRunning {
         if !isFull { log(.error, "\(error); the node doesn't vote until there is space") }
         isFull = true
         published.update { $0.isDiskFull = true }

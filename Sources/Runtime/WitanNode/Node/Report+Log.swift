@@ -37,10 +37,10 @@ extension Report {
         .critical,
         "\(split); compare two data folders with the command node inspect, correct the program, and continue with node recover"
       )
-    case .brokenInvariant(let fault):
+    case .brokenInvariant(let invariant):
       return (
         .critical,
-        "the replica has stopped voting, because its state is inconsistent: \(fault); please report this, and restart the node"
+        "the replica has stopped voting, because its state is inconsistent: \(invariant); please report this, and restart the node"
       )
     case .migrating(let revision):
       return (.notice, "migrates the state to revision \(revision); clients wait meanwhile")

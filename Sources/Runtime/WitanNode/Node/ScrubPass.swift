@@ -52,7 +52,7 @@ struct ScrubPass {
         return page
       }
       return .whole(bytes: bytes)
-    } catch is StateFault {
+    } catch is StateError {
       return .damaged
     } catch is CancellationError {
       return .abandoned
@@ -85,13 +85,13 @@ struct ScrubPass {
     return page
   }
 
-  private func recordLoss(of digest: Digest) -> StateFault {
-    let fault = StateFault.missing(digest)
+  private func recordLoss(of digest: Digest) -> StateError {
+    let error = StateError.missing(digest)
     let place = segments.map {
       $0.file(of: digest).map { "; its file is \($0.quotedPath)" }
         ?? "; its file is missing, or has a damaged list of pages"
     }
-    log(.error, "\(fault)\(place ?? "")")
-    return fault
+    log(.error, "\(error)\(place ?? "")")
+    return error
   }
 }

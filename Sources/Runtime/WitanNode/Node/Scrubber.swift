@@ -34,7 +34,7 @@ final class Scrubber {
   private var repair = (steps: 0, advanced: SystemClock.uptime)
   private var nextLook: Micros = 0
 
-  init(_ configuration: NodeConfiguration, published: PublishedState) throws(Diagnostic) {
+  init(_ configuration: NodeConfiguration, published: PublishedState) throws(WitanError) {
     storage = configuration.storage
     interval = Micros(configuration.scrubInterval)
     log = configuration.log

@@ -10,7 +10,7 @@ final class AddressFile {
   private let writer: WorkerPool
   private var saved: [SignedAddress<Address>] = []
 
-  init(in folder: String) throws(Diagnostic) {
+  init(in folder: String) throws(WitanError) {
     self.folder = folder
     writer = try WorkerPool(named: "witan-addresses", threads: 1)
   }

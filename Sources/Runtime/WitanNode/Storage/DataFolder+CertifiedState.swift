@@ -61,7 +61,7 @@ extension DataFolder {
     var missingBefore: Set<Digest> = []
     for _ in 0..<8 {
       guard let records = try readWholeJournal() else {
-        throw Diagnostic("it has no journal", remedy: "give a node's data folder", in: path)
+        throw WitanError("it has no journal", remedy: "give a node's data folder", in: path)
       }
       let journal = Journal.Recovery(records.compactMap { try? Journal.Record(decoding: $0) })
       guard let summary = journal.foundation?.summary else { return nil }
@@ -73,12 +73,12 @@ extension DataFolder {
       }
       missingBefore = missing
     }
-    throw Diagnostic.environment(
+    throw WitanError.environment(
       "the state in \(path.quotedPath) changes too quickly", remedy: "stop its node for a moment")
   }
 
-  private static func damage(_ problem: String, remedy: String) -> Diagnostic {
-    var damage = Diagnostic.environment(problem, remedy: remedy)
+  private static func damage(_ problem: String, remedy: String) -> WitanError {
+    var damage = WitanError.environment(problem, remedy: remedy)
     damage.cause = .damage
     return damage
   }
@@ -127,7 +127,7 @@ extension DataFolder {
   /// sequence of that state. Another process may run the node.
   public func backUp(to target: String) throws -> SequenceNumber {
     guard let state = try openCertifiedState() else {
-      throw Diagnostic.environment(
+      throw WitanError.environment(
         "\(path.quotedPath) has no certified state",
         remedy: "try again some seconds after the first request, or back up another node")
     }
@@ -140,7 +140,7 @@ extension DataFolder {
       let pages = backup.file("state")
       for name in (try? system.names(in: pages)) ?? [] { system.delete("\(pages)/\(name)") }
       system.delete(pages)
-      guard error is StateFault else { throw error }
+      guard error is StateError else { throw error }
       throw Self.damage(
         try check(state).problem ?? "\(error)",
         remedy: "back up another node, and check this one with witan node doctor")
@@ -155,7 +155,7 @@ extension DataFolder {
     func copy(_ roots: [Digest]) throws {
       try Page.walk(from: roots) { digest, _ in
         guard pages.size(of: digest) == nil else { return nil }
-        guard let page = state.pages.page(digest) else { throw StateFault.missing(digest) }
+        guard let page = state.pages.page(digest) else { throw StateError.missing(digest) }
         try batch.add(page)
         return page
       }
@@ -165,7 +165,7 @@ extension DataFolder {
     // The states that no quorum has certified show where members differ. The node may already have
     // deleted one, if it has replaced it.
     for roots in state.journal.uncertifiedRoots {
-      do { try copy(roots) } catch is StateFault {}
+      do { try copy(roots) } catch is StateError {}
     }
     // Earlier blocks are left out, because they have the content of rows that were deleted since.
     let records = state.journal.compacted.map(\.encoded)
@@ -179,14 +179,14 @@ extension DataFolder {
   package func repairState(from sources: [DataFolder]) throws -> (added: Int, check: StateCheck) {
     let others = try sources.map { try $0.readSource().pages }
     guard try system.names(in: path).contains("journal") else {
-      throw Diagnostic("it has no journal", remedy: "give a node's data folder first", in: path)
+      throw WitanError("it has no journal", remedy: "give a node's data folder first", in: path)
     }
     guard let lock = try system.lock(file("lock")) else {
-      throw Diagnostic("its node is running", remedy: "stop it first", in: path)
+      throw WitanError("its node is running", remedy: "stop it first", in: path)
     }
     defer { withExtendedLifetime(lock) {} }
     guard let state = try openCertifiedState() else {
-      throw Diagnostic("it has no certified state", remedy: "repair another node", in: path)
+      throw WitanError("it has no certified state", remedy: "repair another node", in: path)
     }
     // The pages go into new segments, so no file is overwritten.
     let pages = try openSegments()

@@ -20,7 +20,7 @@ extension DataFolder {
     }
     let pages = names.contains("state") ? try? openSegments(isReadOnly: true) : nil
     guard !records.isEmpty || pages != nil else {
-      throw Diagnostic(
+      throw WitanError(
         "it has neither a journal nor a state", remedy: "give a node's data folder, or a backup",
         in: path)
     }
@@ -35,7 +35,7 @@ extension DataFolder {
     var records: [[UInt8]] = []
     do {
       try readRecordFile(name) { records += $0 }
-    } catch let error as Diagnostic where error.cause == .damage { return (records, false) }
+    } catch let error as WitanError where error.cause == .damage { return (records, false) }
     return (records, true)
   }
 
@@ -71,7 +71,7 @@ extension DataFolder {
   func prepareEmpty() throws {
     try prepare()
     guard try system.names(in: path).allSatisfy({ $0 == "lost+found" }) else {
-      throw Diagnostic("\(path.quotedPath) isn't empty", remedy: "give a new folder")
+      throw WitanError("\(path.quotedPath) isn't empty", remedy: "give a new folder")
     }
   }
 }

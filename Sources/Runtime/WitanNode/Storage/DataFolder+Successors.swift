@@ -31,7 +31,7 @@ extension DataFolder {
     guard let succession = try? Succession(of: former, sources: [source]),
       let own = try? succession.perform(with: application, saving: { _ in }).genesis
     else {
-      throw Diagnostic(
+      throw WitanError(
         "the genesis can't be checked against this folder", remedy: Self.remedy, in: path)
     }
     guard own == successor else { throw refusal(of: successor, insteadOf: own) }
@@ -41,9 +41,9 @@ extension DataFolder {
     return try open()
   }
 
-  private func refusal(of successor: Genesis, insteadOf own: Genesis) -> Diagnostic {
+  private func refusal(of successor: Genesis, insteadOf own: Genesis) -> WitanError {
     let differences = successor.differences(from: own).joined(separator: "; ")
-    return Diagnostic(
+    return WitanError(
       "the genesis doesn't follow from this folder: \(differences)", remedy: Self.remedy, in: path)
   }
 

@@ -64,7 +64,7 @@ public final class DataFolder: NodeStorage {
     // An interrupted attempt may have left its unfinished journal.
     let names = try system.names(in: path).filter { $0 != "journal.new" }
     guard names.allSatisfy({ !$0.hasPrefix("journal") && $0 != "state" }) else {
-      throw Diagnostic(
+      throw WitanError(
         "\(path.quotedPath) already has a journal or a state",
         remedy: "give each key its own folder")
     }
@@ -75,7 +75,7 @@ public final class DataFolder: NodeStorage {
   func prepare() throws {
     try system.makeFolder(path)
     guard system.status(of: path)?.isWritableByOthers == false else {
-      throw Diagnostic.environment(
+      throw WitanError.environment(
         "other users can write to \(path.quotedPath)",
         remedy: "run the node as the folder's owner, and call chmod 700 on it")
     }
@@ -99,7 +99,7 @@ public final class DataFolder: NodeStorage {
       guard system.status(of: file(name)) != nil else {
         throw File.failure("open", file(name), WITAN_ENOENT)
       }
-      throw Diagnostic(
+      throw WitanError(
         "it isn't a plain file", remedy: "delete it, and ask its sender why", in: file(name))
     }
     _ = try RecordFile(reading: records, isReadOnly: true) { batch, _ in take(batch) }
@@ -119,13 +119,13 @@ public final class DataFolder: NodeStorage {
   func open(for owner: Ed25519.SecretKey?) throws -> [[UInt8]]? {
     try prepare()
     guard system.status(of: file(Self.backupName)) == nil else {
-      throw Diagnostic(
+      throw WitanError(
         "it is a backup, which only witan node recover uses",
         remedy: "give an empty folder, and the node fetches the state from the others", in: path)
     }
     return try state.withLock { state in
       guard let lock = try system.lock(file("lock")) else {
-        throw Diagnostic.environment(
+        throw WitanError.environment(
           "another process uses \(path.quotedPath)", remedy: "stop it, or choose another folder")
       }
       state.lock = lock
@@ -146,7 +146,7 @@ public final class DataFolder: NodeStorage {
         state.memory?.ends.recordStart(ends.contains)
         state.journal = journal
         return records
-      } catch let error as Diagnostic where error.cause == .damage { return nil }
+      } catch let error as WitanError where error.cause == .damage { return nil }
     }
   }
 
@@ -223,7 +223,7 @@ public final class DataFolder: NodeStorage {
 
   /// Passes on the records that an `Audit` needs, from the archive and the journal. The
   /// node may be running. Returns the problems of damaged files, which are read up to the damage.
-  public func readAuditRecords(_ take: (Journal.Record) -> Void) throws -> [Diagnostic] {
+  public func readAuditRecords(_ take: (Journal.Record) -> Void) throws -> [WitanError] {
     try (archiveParts().map(\.name) + ["journal"]).compactMap { name in
       do {
         try readRecordFile(name) { batch in
@@ -232,7 +232,7 @@ public final class DataFolder: NodeStorage {
           }
         }
         return nil
-      } catch let error as Diagnostic { return error }
+      } catch let error as WitanError { return error }
     }
   }
 

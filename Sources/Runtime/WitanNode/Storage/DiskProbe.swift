@@ -10,7 +10,7 @@ package enum DiskProbe {
     var name = Array("\(folder)/witan-probe-XXXXXX".utf8CString)
     let file = witan_mkstemp(&name)
     guard file >= 0 else {
-      throw Diagnostic.environment(
+      throw WitanError.environment(
         "can't write to \(folder.quotedPath)", remedy: "check its permissions")
     }
     defer { witan_close(file) }

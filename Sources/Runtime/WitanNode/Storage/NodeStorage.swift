@@ -6,9 +6,9 @@ import Witan
 /// and the archive on one thread, and those of `PageStore` on others, all between `open` and
 /// `close`.
 ///
-/// If there is no space, throw `DiskFull`: the node doesn't vote until there is. After any other
-/// error, above all a failed sync, the node ends: a second attempt could succeed although the data
-/// is lost.
+/// If there is no space, throw `DiskFullError`: the node doesn't vote until there is. After any
+/// other error, above all a failed sync, the node ends: a second attempt could succeed although the
+/// data is lost.
 public protocol NodeStorage: PageStore {
   /// Opens the journal for this process alone, syncs it, and returns its records in order. Nil if
   /// it is missing, damaged or older than it was: the node then doesn't vote until that is safe.

@@ -76,7 +76,7 @@ final class RecordFile {
       throw damage(at: 0)
     }
     guard header.starts(with: Self.signature) else {
-      throw Diagnostic.environment(
+      throw WitanError.environment(
         "\(file.path.quotedPath) has an unknown format",
         remedy: "run the version of Witan that wrote it, or a later one")
     }
@@ -102,8 +102,8 @@ final class RecordFile {
     if !isReadOnly { try file.sync() }
   }
 
-  private func damage(at sector: Int) -> Diagnostic {
-    var damage = Diagnostic(
+  private func damage(at sector: Int) -> WitanError {
+    var damage = WitanError(
       "\(file.path.quotedPath) is damaged at byte \(sector * Self.sector)",
       remedy: "check the disk; the replica can join again without it")
     damage.cause = .damage

@@ -209,7 +209,7 @@ public final class SegmentStore: PageStore {
         try append(pages, &writer)
         try compact(upTo: pages.reduce(limits.segmentBytes) { $0 + $1.bytes.count }, &writer)
       } catch {
-        if !(error is DiskFull) { writer.refusal = error }
+        if !(error is DiskFullError) { writer.refusal = error }
         throw error
       }
     }
@@ -282,7 +282,7 @@ public final class SegmentStore: PageStore {
     while left > 0,
       let number = contents.withLock({ $0.index.sparsest(except: writer.head?.number) })
     {
-      do { left -= try copyLivePages(of: number, &writer) } catch is DiskFull { return }
+      do { left -= try copyLivePages(of: number, &writer) } catch is DiskFullError { return }
       try deleteDeadSegments(writer)
     }
   }

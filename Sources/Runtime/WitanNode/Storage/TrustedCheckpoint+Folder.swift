@@ -25,7 +25,7 @@ extension TrustedCheckpoint {
       members.digest == latest.summary.members
     else {
       throw problems.last
-        ?? Diagnostic(
+        ?? WitanError(
           "it has no stable checkpoint of this network",
           remedy: latest == nil
             ? "try again some seconds after the first request, or give another folder"

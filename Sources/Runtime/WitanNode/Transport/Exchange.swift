@@ -36,7 +36,7 @@ final class Exchange: @unchecked Sendable {
     _ loop: EventLoop, _ genesis: Genesis, identity: ReplicaID, key: Ed25519.SecretKey,
     peers: [ReplicaID: Address], sources: [ReplicaID: Address], addressFolder: String?,
     clientLimit: Int
-  ) throws(Diagnostic) {
+  ) throws(WitanError) {
     self.loop = loop
     signer = Signer(key)
     context = try TLSContext(chain: genesis.digest, secret: key)
@@ -58,7 +58,7 @@ final class Exchange: @unchecked Sendable {
   func begin(
     at address: Address, advertising advertised: Address?,
     _ deliver: @escaping @Sendable ([TransportEvent]) -> Void
-  ) throws(Diagnostic) -> Address {
+  ) throws(WitanError) -> Address {
     self.deliver = deliver
     loop.iterationEnded = { [unowned self] in
       connections.flush()
@@ -68,7 +68,7 @@ final class Exchange: @unchecked Sendable {
     do {
       port = try connections.listen(at: address.resolved()) { [unowned self] in accept($0, $1) }
     } catch {
-      throw Diagnostic.environment(
+      throw WitanError.environment(
         "can't listen at \(address): \(error)", remedy: "choose another address")
     }
     let bound = Address(host: address.host, port: port)
@@ -181,7 +181,7 @@ final class Exchange: @unchecked Sendable {
     if let number = guests.beginHandshake(connection.number, from: peer.origin),
       let displaced = connections[number]
     {
-      connections.close(displaced, ConnectionFailure("too many handshakes are in progress"))
+      connections.close(displaced, ConnectionError("too many handshakes are in progress"))
     }
   }
 
@@ -195,7 +195,7 @@ final class Exchange: @unchecked Sendable {
     guard connection.channel.isOpen else { return }
     guard let purpose = connection.channel.purpose else {
       // TLS lets a handshake succeed in which no protocol was offered.
-      return connections.close(connection, ConnectionFailure("it names no protocol"))
+      return connections.close(connection, ConnectionError("it names no protocol"))
     }
     switch purpose {
     case .client: serve(connection, event, from: peer)
@@ -237,7 +237,7 @@ final class Exchange: @unchecked Sendable {
       let debt = guests.charge(
         bytes: bytes, pieces: pieces, to: connection.origin, at: SystemClock.uptime)
       guard let debt else {
-        return connections.close(connection, ConnectionFailure("its address sends too much"))
+        return connections.close(connection, ConnectionError("its address sends too much"))
       }
       if debt > 0 { connections.pause(connection, for: debt) }
       limitBuffers(after: bytes)
@@ -283,6 +283,6 @@ final class Exchange: @unchecked Sendable {
 
   private func evict(_ connection: Connection, because reason: String) {
     events.append(.clientEvicted)
-    connections.close(connection, ConnectionFailure(reason))
+    connections.close(connection, ConnectionError(reason))
   }
 }

@@ -19,7 +19,7 @@ public struct ListedClient: Hashable, Sendable, CustomStringConvertible {
   }
 
   /// Reads a public key in hexadecimal, an IP address, or a network such as `10.0.0.0/8`.
-  public init(_ text: String) throws(Diagnostic) {
+  public init(_ text: String) throws(WitanError) {
     description = text
     if let key = PublicKey(hex: text) {
       rule = .key(key)
@@ -34,7 +34,7 @@ public struct ListedClient: Hashable, Sendable, CustomStringConvertible {
       let bytes = try? address.resolved().ipBytes,
       let bits = parts.count == 2 ? Int(parts[1]) : length, (0...length).contains(bits)
     else {
-      throw Diagnostic(
+      throw WitanError(
         "\(text.quoted) is neither a public key nor an IP address",
         remedy:
           "give 64 hexadecimal digits, an address like 10.0.0.7, or a network like 10.0.0.0/24")

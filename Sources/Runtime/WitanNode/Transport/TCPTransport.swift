@@ -20,7 +20,7 @@ public final class TCPTransport: Transport {
     advertising advertised: Address? = nil, peers: [ReplicaID: Address],
     sources: [ReplicaID: Address] = [:], addressFolder: String? = nil, clientLimit: Int = 1_024,
     listedClients: [ListedClient] = []
-  ) throws(Diagnostic) {
+  ) throws(WitanError) {
     loop = try EventLoop()
     exchange = try Exchange(
       loop, genesis, identity: identity, key: key, peers: peers, sources: sources,

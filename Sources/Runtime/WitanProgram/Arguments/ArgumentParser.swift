@@ -11,7 +11,7 @@ struct ArgumentParser<Root: Sendable>: Sendable {
     arguments.prefix { $0 != "--" }.contains { $0 == "--help" || $0 == "-h" }
   }
 
-  func parse(_ arguments: [String], into root: inout Root) throws(Diagnostic) {
+  func parse(_ arguments: [String], into root: inout Root) throws(WitanError) {
     var rest = arguments[...]
     var operands: [String] = []
     var given: Set<String> = []
@@ -32,7 +32,7 @@ struct ArgumentParser<Root: Sendable>: Sendable {
   private func parseOption(
     _ argument: String, _ rest: inout ArraySlice<String>, _ given: inout Set<String>,
     into root: inout Root
-  ) throws(Diagnostic) {
+  ) throws(WitanError) {
     let parts = argument.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
     let spelling = parts.first.map(String.init) ?? argument
     let parameter = try option(spelled: spelling)
@@ -40,15 +40,15 @@ struct ArgumentParser<Root: Sendable>: Sendable {
     switch parameter.syntax.role {
     case .flag:
       guard parts.count == 1 else {
-        throw Diagnostic("\(spelling) takes no value", remedy: "give \(spelling) alone")
+        throw WitanError("\(spelling) takes no value", remedy: "give \(spelling) alone")
       }
       try parameter.apply(&root, "")
     case .option where !isNew:
-      throw Diagnostic("\(spelling) is given twice", remedy: "give it once")
+      throw WitanError("\(spelling) is given twice", remedy: "give it once")
     case .option, .repeatableOption, .operand:
       let value = parts.count == 2 ? String(parts[1]) : takeValue(&rest)
       guard let value else {
-        throw Diagnostic(
+        throw WitanError(
           "\(spelling) needs a value", remedy: "give \(parameter.syntax.spelling)")
       }
       try parameter.parse(value, into: &root, calling: "\(spelling) \(value.quotedIfNeeded)")
@@ -61,26 +61,26 @@ struct ArgumentParser<Root: Sendable>: Sendable {
     return rest.popFirst()
   }
 
-  private func option(spelled spelling: String) throws(Diagnostic) -> Parameter<Root> {
+  private func option(spelled spelling: String) throws(WitanError) -> Parameter<Root> {
     let options = parameters.filter { !$0.syntax.isOperand }
     if let found = options.first(where: { "--\($0.syntax.name)" == spelling }) { return found }
     let problem = "there is no option \(spelling.quotedIfNeeded)"
     let spellings = options.map { "--\($0.syntax.name)" } + ["--help"]
     let guess = spellings.contains("-\(spelling)") ? "-\(spelling)" : spelling
     let hint = spelling.hasPrefix("--") ? "" : "; put -- before an operand that begins with a dash"
-    throw Diagnostic(
+    throw WitanError(
       problem,
       remedy: Suggestion.remedy(for: guess, among: spellings) ?? "see --help for the options\(hint)"
     )
   }
 
-  private func assign(_ texts: [String], into root: inout Root) throws(Diagnostic) {
+  private func assign(_ texts: [String], into root: inout Root) throws(WitanError) {
     var rest = texts[...]
     for parameter in parameters {
       guard case .operand(let arity) = parameter.syntax.role else { continue }
       let name = parameter.syntax.placeholder
       if rest.isEmpty, arity == .one || arity == .some {
-        throw Diagnostic("\(name) is missing", remedy: "give \(parameter.syntax.help)")
+        throw WitanError("\(name) is missing", remedy: "give \(parameter.syntax.help)")
       }
       let isMany = arity == .any || arity == .some
       for text in isMany ? rest : rest.prefix(1) {
@@ -89,7 +89,7 @@ struct ArgumentParser<Root: Sendable>: Sendable {
       }
     }
     if let surplus = rest.first {
-      throw Diagnostic(
+      throw WitanError(
         "unexpected argument \(surplus.quotedIfNeeded)", remedy: "remove it")
     }
   }

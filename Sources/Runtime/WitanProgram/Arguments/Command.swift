@@ -22,7 +22,7 @@ package struct Command: Sendable {
 
   let subcommands: [Command]
   /// Parses the arguments; nil if the command needs a subcommand.
-  private(set) var parse: (@Sendable ([String], SharedOptions) throws(Diagnostic) -> Call)?
+  private(set) var parse: (@Sendable ([String], SharedOptions) throws(WitanError) -> Call)?
   /// The description, with paths that begin at this command.
   private(set) var syntax: CommandSyntax
 
@@ -38,7 +38,7 @@ package struct Command: Sendable {
       name, chapter, summary, discussion: discussion, examples: examples, subcommands: subcommands)
     syntax.parameters = parameters.described(with: initial)
     syntax.isRunnable = true
-    parse = { (arguments, shared) throws(Diagnostic) in
+    parse = { (arguments, shared) throws(WitanError) in
       var all = AllOptions(options: initial, shared: shared)
       let parser = ArgumentParser<AllOptions<Options>>(
         parameters: parameters.map { $0.lifted(into: \.options).noting(in: \.files) }

@@ -8,7 +8,7 @@ struct NamedFile: Hashable, Sendable {
   let path: String
 
   /// Throws if a command would overwrite a key, or a file that it reads, under whatever path.
-  static func check(_ files: [NamedFile]) throws(Diagnostic) {
+  static func check(_ files: [NamedFile]) throws(WitanError) {
     let read = Set(
       files.filter { !$0.parameter.isWritten }.flatMap { file in
         // Claims named "-" come from standard input, which may be a file.
@@ -19,7 +19,7 @@ struct NamedFile: Hashable, Sendable {
       guard let identity = identity(of: file.path) else { continue }
       let isKey = (try? TextFile.read(file.path, limit: 1 << 10))?.hasPrefix("witan-key ") == true
       guard isKey || read.contains(identity) else { continue }
-      throw Diagnostic(
+      throw WitanError(
         "--\(file.parameter.name) \(file.path.quotedPath) would overwrite \(isKey ? "a key" : "a file that is read")",
         remedy: "give another name")
     }

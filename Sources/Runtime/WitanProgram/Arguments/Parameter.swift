@@ -7,11 +7,11 @@ package struct Parameter<Root: Sendable>: Sendable {
   /// The default as text, from the initial values.
   package let defaultText: @Sendable (Root) -> String?
   /// Parses a text into the field. A flag ignores the text.
-  package let apply: @Sendable (inout Root, String) throws(Diagnostic) -> Void
+  package let apply: @Sendable (inout Root, String) throws(WitanError) -> Void
 
   package init(
     syntax: ParameterSyntax, defaultText: @escaping @Sendable (Root) -> String?,
-    apply: @escaping @Sendable (inout Root, String) throws(Diagnostic) -> Void
+    apply: @escaping @Sendable (inout Root, String) throws(WitanError) -> Void
   ) {
     self.syntax = syntax
     self.defaultText = defaultText
@@ -30,7 +30,7 @@ extension Parameter {
         role: role, name: name ?? kind.placeholder, placeholder: kind.placeholder, help: help,
         candidates: kind.candidates),
       defaultText: { get($0).map(kind.format) },
-      apply: { (root, text) throws(Diagnostic) in set(&root, try kind.parse(text)) })
+      apply: { (root, text) throws(WitanError) in set(&root, try kind.parse(text)) })
   }
 
   /// `--name VALUE` with a default.
@@ -66,7 +66,7 @@ extension Parameter {
     Parameter(
       syntax: ParameterSyntax(role: .flag, name: name, placeholder: "", help: help),
       defaultText: { _ in nil },
-      apply: { (root, _) throws(Diagnostic) in root[keyPath: field] = true })
+      apply: { (root, _) throws(WitanError) in root[keyPath: field] = true })
   }
 
   /// A value identified by its position.
@@ -91,9 +91,9 @@ extension Parameter {
   /// Parses a text into the field. An error begins with `subject`.
   package func parse(
     _ text: String, into root: inout Root, calling subject: String
-  ) throws(Diagnostic) {
+  ) throws(WitanError) {
     do { try apply(&root, text) } catch {
-      throw Diagnostic("\(subject) \(error.problem)", remedy: error.remedy)
+      throw WitanError("\(subject) \(error.problem)", remedy: error.remedy)
     }
   }
 
@@ -111,7 +111,7 @@ extension Parameter {
     Parameter<Outer>(
       syntax: syntax,
       defaultText: { defaultText($0[keyPath: field]) },
-      apply: { (outer, text) throws(Diagnostic) in try apply(&outer[keyPath: field], text) })
+      apply: { (outer, text) throws(WitanError) in try apply(&outer[keyPath: field], text) })
   }
 
   /// The same parameter, which also adds the file that it names to `files`.
@@ -119,7 +119,7 @@ extension Parameter {
     guard syntax.candidates == .files else { return self }
     return Parameter(
       syntax: syntax, defaultText: defaultText,
-      apply: { (root, text) throws(Diagnostic) in
+      apply: { (root, text) throws(WitanError) in
         try apply(&root, text)
         root[keyPath: files].append(NamedFile(parameter: syntax, path: text))
       })

@@ -12,7 +12,7 @@ package struct SettingChange<Subject: Sendable>: Sendable {
   /// The option in a shell command.
   package var call: String { "--\(name) \(text.shellWord)" }
 
-  package func apply(to subject: inout Subject) throws(Diagnostic) {
+  package func apply(to subject: inout Subject) throws(WitanError) {
     try setting.read(text, &subject)
   }
 }
@@ -30,7 +30,7 @@ extension Parameter {
         placeholder: setting.placeholder, help: setting.help, candidates: setting.candidates,
         group: setting.group),
       defaultText: { _ in value?.isEmpty == false ? value : nil },
-      apply: { (root, text) throws(Diagnostic) in
+      apply: { (root, text) throws(WitanError) in
         // Parse the value now, so that an error names this option.
         var copy = initial
         try setting.read(text, &copy)

@@ -33,7 +33,7 @@ struct AuditCommand: Sendable {
       try paths.map { (path) -> [Fact] in
         let bytes = try TextFile.readBytes(path, limit: 1 << 28)
         guard let block = try? CertifiedBlock(decoding: bytes) else {
-          throw Diagnostic(
+          throw WitanError(
             "it isn't a certified block", remedy: "give one from node_getCertificate", in: path)
         }
         var client = start

@@ -70,7 +70,7 @@ struct CallCommands: Sendable {
     ) { own, options, output in
       func run<Kind: NodeApplication>(_: Kind.Type) throws -> ExitCode {
         guard Kind.App.Query.self != Never.self else {
-          throw Diagnostic("the application has no queries", remedy: "use witan client read")
+          throw WitanError("the application has no queries", remedy: "use witan client read")
         }
         let query = try Self.parse(own.json, as: Kind.App.Query.self, named: "the query")
         let client = try options.asOwner().client(of: Kind.App.self)
@@ -91,11 +91,11 @@ struct CallCommands: Sendable {
       let value = try JSON(parsing: text).decode(type, named: name)
       _ = try CBOR.encode(value)
       return value
-    } catch let error as JSON.Malformed {
-      throw Diagnostic(
+    } catch let error as JSON.SyntaxError {
+      throw WitanError(
         "\(name) isn't JSON", remedy: "give \(error.expected) at byte \(error.offset + 1)")
-    } catch let error as Malformed {
-      throw Diagnostic("\(name) can't be sent: \(error)", remedy: "give a simpler one")
+    } catch let error as FormatError {
+      throw WitanError("\(name) can't be sent: \(error)", remedy: "give a simpler one")
     }
   }
 
@@ -111,8 +111,8 @@ struct CallCommands: Sendable {
     case .failure(let bytes):
       output.show(json: ["refused": JSON(cbor: bytes, of: failure), "block": block])
       return .bad
-    case .aborted(let error): throw Diagnostic("\(error)", remedy: "nothing was changed")
-    case .rolledBack, nil: throw ClientFailure.unknown
+    case .aborted(let error): throw WitanError("\(error)", remedy: "nothing was changed")
+    case .rolledBack, nil: throw ClientError.unknown
     }
   }
 
@@ -204,9 +204,9 @@ extension ValueKind where Value: LosslessStringConvertible & Sendable {
   static func cursor(like example: String) -> ValueKind {
     ValueKind(
       placeholder: "CURSOR",
-      parse: { (text) throws(Diagnostic) in
+      parse: { (text) throws(WitanError) in
         guard let cursor = Value(text) else {
-          throw Diagnostic(
+          throw WitanError(
             "isn't a cursor", remedy: "give one that this command has printed, like \(example)")
         }
         return cursor

@@ -52,14 +52,14 @@ package struct ClientOptions: Sendable {
 
   func network() throws -> (genesis: Genesis, peers: [ReplicaID: Address]) {
     guard peers == nil || through == nil else {
-      throw Diagnostic("--peers and --through exclude each other", remedy: "give one of them")
+      throw WitanError("--peers and --through exclude each other", remedy: "give one of them")
     }
     if let cluster {
       let folder = try ClusterFolder(cluster)
       return (folder.genesis, through?.addresses ?? folder.addresses)
     }
     guard let genesis, let peers = peers ?? through else {
-      throw Diagnostic(
+      throw WitanError(
         "--cluster is missing", remedy: "give it, or --genesis with --peers or --through")
     }
     return (try Genesis(file: genesis), peers.addresses)
@@ -68,7 +68,7 @@ package struct ClientOptions: Sendable {
   /// The genesis, for actions that need no node.
   package func genesisAlone() throws -> Genesis {
     guard let path = genesis ?? cluster.map({ "\($0)/genesis" }) else {
-      throw Diagnostic("--genesis is missing", remedy: "give the network's genesis")
+      throw WitanError("--genesis is missing", remedy: "give the network's genesis")
     }
     return try Genesis(file: path)
   }
@@ -82,7 +82,8 @@ package struct ClientOptions: Sendable {
 
   /// The reason why that client has refused a file.
   func explain(_ error: any Error) throws -> String {
-    guard case LightClient.Fault.forgotten(let epoch) = error, try epoch < lightClient().epoch
+    guard case LightClient.VerificationError.forgotten(let epoch) = error,
+      try epoch < lightClient().epoch
     else { return "\(error)" }
     return checkpoint == nil
       ? "it is older than the genesis; give that of the earlier network"
@@ -95,7 +96,7 @@ package struct ClientOptions: Sendable {
     guard let running = try? genesisAlone().applicationName, running != needed else {
       return
     }
-    throw Diagnostic(
+    throw WitanError(
       "this needs a \(needed), and the network runs \(running.quoted)",
       remedy: "create one with --application \(needed)")
   }
@@ -105,7 +106,7 @@ package struct ClientOptions: Sendable {
     var options = self
     options.key = key ?? cluster.map { "\($0)/owner.key" }
     if options.key != nil { return options }
-    throw Diagnostic("--key is missing", remedy: "give the key file of the account")
+    throw WitanError("--key is missing", remedy: "give the key file of the account")
   }
 
   /// These options with the key of a cluster's owner, if there is one and no other is given.
@@ -166,32 +167,32 @@ package struct ClientOptions: Sendable {
     var signals = Signals()
     do {
       return try signals.run(body)
-    } catch ClientFailure.notSent(.expired) {
-      throw Diagnostic(
+    } catch ClientError.notSent(.expired) {
+      throw WitanError(
         "the known members are too old to be trusted",
         remedy: "give a recent --trust, or more --trust-days")
-    } catch ClientFailure.notSent(.notListed) {
-      throw Diagnostic(
+    } catch ClientError.notSent(.notListed) {
+      throw WitanError(
         "the node doesn't forward calls for this key or address",
         remedy: "ask its operator to list one of them with --forward-for")
     } catch is CancellationError {
-      throw Diagnostic.environment(
+      throw WitanError.environment(
         "the call was interrupted; a write may still be executed", remedy: "see witan client status"
       )
-    } catch ClientFailure.declined(reason: "") {
-      throw Diagnostic(
+    } catch ClientError.declined(reason: "") {
+      throw WitanError(
         "the application refuses the request",
         remedy: "give a key with tokens, or with the right to do this")
-    } catch ClientFailure.refuted(let reason) {
-      throw Diagnostic(reason, remedy: "nothing was changed")
-    } catch ClientFailure.superseded {
-      throw Diagnostic.environment(
+    } catch ClientError.refuted(let reason) {
+      throw WitanError(reason, remedy: "nothing was changed")
+    } catch ClientError.superseded {
+      throw WitanError.environment(
         "another client uses the same key; the request may have been executed",
         remedy: "give another --key")
-    } catch let error where error is Aborted || error is any ApplicationRefusal {
-      throw Diagnostic("\(error)", remedy: "nothing was changed")
-    } catch let failure as ClientFailure {
-      throw Diagnostic.environment("\(failure)", remedy: "see witan client status")
+    } catch let error where error is AbortError || error is any ApplicationRefusal {
+      throw WitanError("\(error)", remedy: "nothing was changed")
+    } catch let failure as ClientError {
+      throw WitanError.environment("\(failure)", remedy: "see witan client status")
     }
   }
 
@@ -222,7 +223,7 @@ package struct ClientOptions: Sendable {
     try await Task.sleep(for: .microseconds(quiet.rawValue))
     if timeout > quiet { Log.print(.notice, "waiting for equal answers from a quorum of members") }
     try await Task.sleep(for: .microseconds((timeout - quiet).rawValue))
-    throw Diagnostic.environment(
+    throw WitanError.environment(
       "no quorum answered within \(timeout); a write may still be executed later",
       remedy: "see witan client status, or give a longer --timeout")
   }

@@ -133,7 +133,7 @@ struct RowCommands: Sendable {
       ]
     ) { own, options, output in
       guard let out = own.out else {
-        throw Diagnostic("--out is missing", remedy: "give a new file")
+        throw WitanError("--out is missing", remedy: "give a new file")
       }
       let (client, application) = try connect(options)
       let (table, range) = try own.rows.resolve(in: application)

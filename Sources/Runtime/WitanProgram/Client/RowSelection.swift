@@ -42,7 +42,7 @@ struct RowSelection: Sendable {
       !application.isPlainText
         || given.count + (isBounded ? 1 : 0) <= 1 && !(isOneRow && given.isEmpty)
     else {
-      throw Diagnostic(
+      throw WitanError(
         "a key is one word", remedy: "leave out the table's name, and quote a key with spaces")
     }
     let query = RowQuery(

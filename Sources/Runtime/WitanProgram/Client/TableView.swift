@@ -18,7 +18,7 @@ extension TableView {
   func bytes(of word: String, as type: any OrderedKey.Type) throws -> [UInt8] {
     // Invalid bytes of an argument have been replaced, so that different keys would be the same.
     guard !word.unicodeScalars.contains("\u{FFFD}") else {
-      throw Diagnostic("the key isn't UTF-8", remedy: "use a client library for binary keys")
+      throw WitanError("the key isn't UTF-8", remedy: "use a client library for binary keys")
     }
     if application.isPlainText { return [UInt8]().appending(key: word) }
     if type == PublicKey.self { return try PublicKey(argument: word, of: "the key").bytes }

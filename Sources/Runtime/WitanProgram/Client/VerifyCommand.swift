@@ -35,7 +35,7 @@ struct VerifyCommand: Sendable {
       let files = files?.application == application.name ? files : nil
       let claimPaths = own.paths.filter(isClaim)
       guard files != nil || claimPaths.isEmpty && own.root == nil else {
-        throw Diagnostic(
+        throw WitanError(
           "\(claimPaths.first?.quotedPath ?? "--root") is for a ledger, and this network isn't one",
           remedy: "give the genesis of a ledger")
       }
@@ -74,7 +74,7 @@ struct VerifyCommand: Sendable {
       let bytes = try TextFile.readBytes(path, limit: 1 << 30)
       var client = try options.lightClient()
       var content: Content?
-      var fault = "it is neither a proof nor a receipt"
+      var problem = "it is neither a proof nor a receipt"
       do {
         if let proof = try? RowProof(decoding: bytes) {
           let facts = try Self.facts(of: proof, in: application, &client)
@@ -85,8 +85,9 @@ struct VerifyCommand: Sendable {
         } else if let facts = try files?.facts(bytes, options.genesisAlone().digest, root, output) {
           content = Content(facts: [.verdict("valid", true)] + facts)
         }
-      } catch let error where !(error is Diagnostic) { fault = try options.explain(error) }
-      let facts = content?.facts ?? [.verdict("valid", false), Fact("fault", "\(fault)", "reason")]
+      } catch let error where !(error is WitanError) { problem = try options.explain(error) }
+      let facts =
+        content?.facts ?? [.verdict("valid", false), Fact("fault", "\(problem)", "reason")]
       if number > 0 { output.line() }
       output.show([Fact("file", .string(path), "file")] + facts)
       areGood = areGood && content?.isRefusal == false
@@ -107,7 +108,7 @@ struct VerifyCommand: Sendable {
       ([$0.prefix] + $0.indexes.map(\.prefix)).contains(range.prefix)
     }
     guard let layout else {
-      throw Diagnostic(
+      throw WitanError(
         "this program doesn't know the public table \(range.table.quoted), or that index of it",
         remedy: "use the revision that made the proof")
     }
@@ -241,9 +242,9 @@ extension ValueKind where Value == Digest {
   fileprivate static var digest: ValueKind {
     ValueKind(
       placeholder: "ROOT",
-      parse: { (text) throws(Diagnostic) in
+      parse: { (text) throws(WitanError) in
         if let value = Digest(hex: text) { return value }
-        throw Diagnostic(
+        throw WitanError(
           "has the wrong length or isn't hexadecimal", remedy: "give 64 hexadecimal digits")
       },
       format: { $0.hex })

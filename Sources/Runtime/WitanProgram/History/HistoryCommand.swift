@@ -160,7 +160,7 @@ struct HistoryCommand: Sendable {
         let code = try conclude(verifier.report, options, output, say: output.note)
         guard code == .success else { return code }
         guard let state = verifier.state else {
-          throw Diagnostic(
+          throw WitanError(
             "this program can't compute that state", remedy: "use one with the missing revision")
         }
         var cursor: RowCursor?
@@ -218,7 +218,7 @@ struct HistoryCommand: Sendable {
     _ body: (History, any NodeApplication.Type) throws -> ExitCode
   ) throws -> ExitCode {
     guard options.firstBlock ?? 0 <= options.lastBlock ?? .max else {
-      throw Diagnostic("--from-block is after --to-block", remedy: "swap them")
+      throw WitanError("--from-block is after --to-block", remedy: "swap them")
     }
     let genesis = try options.network.genesisAlone()
     let system = RealFileSystem()
@@ -230,8 +230,8 @@ struct HistoryCommand: Sendable {
     let folders = options.folders ?? ofCluster ?? []
     guard !folders.isEmpty || options.backup != nil else {
       throw ofCluster == nil
-        ? Diagnostic("--folders is missing", remedy: "give the folders of some nodes' --history")
-        : Diagnostic("the cluster keeps no history", remedy: "run witan cluster with --history")
+        ? WitanError("--folders is missing", remedy: "give the folders of some nodes' --history")
+        : WitanError("the cluster keeps no history", remedy: "run witan cluster with --history")
     }
     let application = try applications.find(for: genesis)
     var history = History(
@@ -252,7 +252,7 @@ struct HistoryCommand: Sendable {
     history.progress = { (block: SequenceNumber) in
       bar.update(Int(clamping: block.rawValue))
       guard isInterrupted() else { return }
-      throw Diagnostic.environment(
+      throw WitanError.environment(
         "interrupted at block \(block)", remedy: "no later block was read")
     }
     do { return try body(history, application) } catch let error as HistoryError {
@@ -301,11 +301,11 @@ extension ValueKind where Value == String {
   fileprivate static var date: ValueKind {
     ValueKind(
       placeholder: "TIME",
-      parse: { (text) throws(Diagnostic) in
+      parse: { (text) throws(WitanError) in
         let pattern =
           /\d{4}-(0[1-9]|1[0-2])-(0[1-9]|[12]\d|3[01])(T([01]\d|2[0-3])(:[0-5]\d){1,2}Z?)?/
         guard text.wholeMatch(of: pattern) != nil, text.allSatisfy(\.isASCII) else {
-          throw Diagnostic(
+          throw WitanError(
             "isn't a time", remedy: "give one in UTC, like 2027-01-31 or 2027-01-31T14:30:00Z")
         }
         return text.hasSuffix("Z") ? String(text.dropLast()) : text

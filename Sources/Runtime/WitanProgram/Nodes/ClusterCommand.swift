@@ -54,7 +54,7 @@ struct ClusterCommand<Network: NetworkOptions>: Sendable {
 
   private func run(_ output: Output) throws -> ExitCode {
     guard let path = data else {
-      throw Diagnostic("--data is missing", remedy: "give a folder")
+      throw WitanError("--data is missing", remedy: "give a folder")
     }
     let folder = try folder(path)
     var signals = Signals()
@@ -114,7 +114,7 @@ struct ClusterCommand<Network: NetworkOptions>: Sendable {
     _ = try Network.applications.find(for: folder.genesis)
     try network.check(folder)
     guard let count = replicas, count != folder.peers.count else { return folder }
-    throw Diagnostic(
+    throw WitanError(
       "--replicas \(count) differs from the \(folder.peers.count) in \(path.quotedPath)",
       remedy: "leave it out, or give another folder")
   }

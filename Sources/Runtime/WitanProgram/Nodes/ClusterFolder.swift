@@ -29,7 +29,7 @@ package struct ClusterFolder: Sendable {
     genesis = try Genesis(file: "\(path)/genesis")
     let text = try TextFile.read("\(path)/peers", limit: 1 << 20)
     do { peers = try ValueKind<[Peer]>.peers.parse(String(text.dropLast())) } catch {
-      throw Diagnostic("it \(error.problem)", remedy: error.remedy, in: "\(path)/peers")
+      throw WitanError("it \(error.problem)", remedy: error.remedy, in: "\(path)/peers")
     }
   }
 
@@ -77,7 +77,7 @@ package struct ClusterFolder: Sendable {
   package static func makeKey(_ file: String) throws -> PublicKey {
     let key = try Ed25519.SecretKey.generate()
     do { try KeyFile.write(key, to: file) } catch {
-      throw Diagnostic("\(error)", remedy: "give --data a new folder")
+      throw WitanError("\(error)", remedy: "give --data a new folder")
     }
     return key.publicKey
   }

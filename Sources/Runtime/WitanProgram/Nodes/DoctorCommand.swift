@@ -49,7 +49,7 @@ enum DoctorCommand {
 
   private static func solver(_ library: String?) -> Finding {
     let pool = ProofPool(.workers(library: library, isTested: true), lanes: 1)
-    guard let fault = pool.findFault() else {
+    guard let problem = pool.findProblem() else {
       let version = pool.findVersion()
       return Finding(
         subject: "claims",
@@ -57,7 +57,7 @@ enum DoctorCommand {
         remedy: version.warning.map { _ in "give one of those with --solver" })
     }
     return Finding(
-      subject: "claims", text: "Z3 doesn't work: \(fault)",
+      subject: "claims", text: "Z3 doesn't work: \(problem)",
       remedy: "install the package libz3-4, and allow processes 4 GiB of address space")
   }
 
@@ -178,7 +178,7 @@ enum DoctorCommand {
       }
       _ = try owner?.records(in: records)
       return Finding(subject: "journal", text: "it is intact")
-    } catch let error as Diagnostic {
+    } catch let error as WitanError {
       return Finding(subject: "journal", text: error.problem, remedy: error.remedy)
     } catch {
       return Finding(subject: "journal", text: "\(error)", remedy: "give this node's own --data")

@@ -50,7 +50,7 @@ struct GenesisCommand<Network: NetworkOptions>: Sendable {
 
   private func run(_ output: Output) throws -> ExitCode {
     guard let out, let keys else {
-      throw Diagnostic(
+      throw WitanError(
         "\(keys == nil ? "--keys" : "--out") is missing",
         remedy: "give the members' keys and a new file")
     }

@@ -28,7 +28,7 @@ package struct GenesisDraft: Sendable {
   /// Completes the genesis. `data` is what the application needs to make its first state again.
   package func genesis<App: NodeApplication>(
     of _: App.Type, data: [UInt8] = [], application: ([Member]) throws -> App.App
-  ) throws(Diagnostic) -> Genesis {
+  ) throws(WitanError) -> Genesis {
     let members = keys.enumerated().map {
       Member(id: ReplicaID(UInt32($0)), key: $1, power: App.power)
     }
@@ -43,7 +43,7 @@ package struct GenesisDraft: Sendable {
         timestamp: timestamp,
         administrators: administrators, clients: clients)
     } catch {
-      throw Diagnostic(
+      throw WitanError(
         "no network can start with this: \(error)", remedy: "check the keys and --set")
     }
   }

@@ -17,14 +17,14 @@ package enum KeygenCommand {
     ]
   ) { out, output in
     guard let out else {
-      throw Diagnostic("--out is missing", remedy: "give --out FILE")
+      throw WitanError("--out is missing", remedy: "give --out FILE")
     }
     let key = try Ed25519.SecretKey.generate()
-    do throws(KeyFile.Failure) { try KeyFile.write(key, to: out) } catch {
+    do throws(KeyFile.KeyFileError) { try KeyFile.write(key, to: out) } catch {
       if case .system(let step, let path, let code) = error {
-        throw Diagnostic(path, cannot: step, code: code)
+        throw WitanError(path, cannot: step, code: code)
       }
-      throw Diagnostic("\(error)", remedy: "give --out a new file")
+      throw WitanError("\(error)", remedy: "give --out a new file")
     }
     output.line("\(key.publicKey.hex)")
     output.record(["file": .string(out), "publicKey": .string(key.publicKey.hex)])

@@ -72,7 +72,7 @@ package enum NetworkCommand {
       let member = try own.member(or: now.nextMembers.map(\.power).min() ?? 1)
       guard own.isFollower else { return .add(member) }
       guard own.power == nil else {
-        throw Diagnostic("a follower has no voting power", remedy: "leave out --power")
+        throw WitanError("a follower has no voting power", remedy: "leave out --power")
       }
       return .addFollower(member.id, key: member.key)
     },
@@ -153,7 +153,7 @@ package enum NetworkCommand {
       ]
     ) { own, options, output in
       guard own.file != nil || options.key != nil || options.cluster != nil else {
-        throw Diagnostic(
+        throw WitanError(
           "--key is missing", remedy: "give the key file of an administrator or a member")
       }
       let client = try client(options, mayLackKey: own.file != nil)
@@ -173,7 +173,7 @@ package enum NetworkCommand {
 
   static func show(_ approval: Approval, of change: NetworkChange, to output: Output) throws {
     if case .refused(let reason) = approval {
-      throw Diagnostic("the change is refused: \(reason)", remedy: "see witan network show")
+      throw WitanError("the change is refused: \(reason)", remedy: "see witan network show")
     }
     output.show([
       Fact("change", .string(change.words()), "change"),

@@ -65,9 +65,9 @@ extension NodeApplication {
 
 extension [any NodeApplication.Type] {
   /// The one that a network runs.
-  func find(for genesis: Genesis) throws(Diagnostic) -> any NodeApplication.Type {
+  func find(for genesis: Genesis) throws(WitanError) -> any NodeApplication.Type {
     guard let application = first(where: { $0.name == genesis.applicationName }) else {
-      throw Diagnostic(
+      throw WitanError(
         "the network runs the application \(genesis.applicationName.quoted), which this program doesn't have",
         remedy: "run the program that created it")
     }

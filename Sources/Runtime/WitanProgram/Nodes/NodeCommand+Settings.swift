@@ -33,9 +33,9 @@ extension NodeCommand.Options {
         let isPath = parameter.syntax.candidates == .files && !text.hasPrefix("/")
         let folder = file.lastIndex(of: "/").map { file[...$0] } ?? ""
         do { try parameter.apply(&options, isPath ? folder + text : text) } catch {
-          throw Diagnostic(
+          throw WitanError(
             "\(name) \(text) \(error.problem)", remedy: error.remedy,
-            at: Diagnostic.Location(file: file, line: line))
+            at: WitanError.Location(file: file, line: line))
         }
         options.sources[name] = .file
       }
@@ -51,10 +51,10 @@ extension NodeCommand.Options {
     where !line.allSatisfy(\.isWhitespace) && !line.hasPrefix("#") {
       let words = line.split(separator: " ", maxSplits: 1)
       let name = words.first.map(String.init) ?? ""
-      let position = Diagnostic.Location(file: file, line: index + 1)
+      let position = WitanError.Location(file: file, line: index + 1)
       guard names.contains(name), words.count == 2 else {
         let guess = Suggestion.remedy(for: name, among: names)
-        throw Diagnostic(
+        throw WitanError(
           names.contains(name) ? "\(name) has no value" : "\(name.quoted) isn't a setting",
           remedy: names.contains(name) ? "add one" : guess ?? "give \(names.listed(by: "or"))",
           at: position)

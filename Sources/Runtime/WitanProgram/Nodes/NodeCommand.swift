@@ -187,7 +187,7 @@ package enum NodeCommand {
       }
       // Otherwise the first error would advise another port.
       if let folder = options.data, DataFolder(folder).isInUse {
-        throw Diagnostic.environment(
+        throw WitanError.environment(
           "another process uses \(folder.quotedPath)", remedy: "stop it first")
       }
       var signals = Signals()
@@ -203,9 +203,9 @@ package enum NodeCommand {
     }
   }
 
-  private static func need<Value>(_ value: Value?, _ name: String) throws(Diagnostic) -> Value {
+  private static func need<Value>(_ value: Value?, _ name: String) throws(WitanError) -> Value {
     guard let value else {
-      throw Diagnostic("--\(name) is missing", remedy: "give it, or a --config file that has it")
+      throw WitanError("--\(name) is missing", remedy: "give it, or a --config file that has it")
     }
     return value
   }
@@ -214,7 +214,7 @@ package enum NodeCommand {
     var service = try options.service.http.map(options.service.configuration)
     guard let folder = options.door else { return service }
     guard service != nil else {
-      throw Diagnostic("--door needs --http", remedy: "give the address at which to serve it")
+      throw WitanError("--door needs --http", remedy: "give the address at which to serve it")
     }
     service?.door = try ServiceOptions.doorKeys(in: folder)
     service?.allowsOneToken = options.allowsOneToken

@@ -7,9 +7,9 @@ extension ValueKind where Value == Address {
   /// `127.0.0.1:7600`
   package static let address = ValueKind(
     placeholder: "ADDRESS",
-    parse: { (text) throws(Diagnostic) in
-      do throws(Diagnostic) { return try Address(text) } catch {
-        throw Diagnostic("is not an address", remedy: error.remedy)
+    parse: { (text) throws(WitanError) in
+      do throws(WitanError) { return try Address(text) } catch {
+        throw WitanError("is not an address", remedy: error.remedy)
       }
     },
     format: \.description)
@@ -31,10 +31,10 @@ extension ValueKind where Value == Peer {
   /// `0=127.0.0.1:7600`
   static let peer = ValueKind(
     placeholder: "PEER",
-    parse: { (text) throws(Diagnostic) in
+    parse: { (text) throws(WitanError) in
       let parts = text.split(separator: "=", maxSplits: 1)
       guard parts.count == 2, let id = UInt32(parts[0]) else {
-        throw Diagnostic(
+        throw WitanError(
           "is not a replica with its address",
           remedy: "give the replica's number and its address, like 0=127.0.0.1:7600")
       }
@@ -52,7 +52,7 @@ extension ValueKind where Value == [Peer] {
 extension ValueKind where Value == [ListedClient] {
   static let listedClients: ValueKind = .list(
     of: ValueKind<ListedClient>(
-      placeholder: "CLIENT", parse: { (text) throws(Diagnostic) in try ListedClient(text) },
+      placeholder: "CLIENT", parse: { (text) throws(WitanError) in try ListedClient(text) },
       format: \.description), count: 1...4_096, example: "127.0.0.1,10.0.0.0/24")
 }
 
@@ -62,7 +62,7 @@ extension KeyFile {
     -> Ed25519.SecretKey
   {
     do { return try read(from: path) } catch {
-      throw Diagnostic("\(option): \(error)", remedy: remedy)
+      throw WitanError("\(option): \(error)", remedy: remedy)
     }
   }
 }
@@ -72,8 +72,8 @@ extension Genesis {
   package init(file path: String) throws {
     do {
       try self.init(decoding: TextFile.readBytes(path, limit: 1 << 24))
-    } catch let error as Malformed {
-      throw Diagnostic(
+    } catch let error as FormatError {
+      throw WitanError(
         "it isn't a genesis: \(error)", remedy: "create one with witan network create", in: path)
     }
   }
@@ -83,9 +83,9 @@ extension TrustedCheckpoint {
   /// Reads a file of `witan client checkpoint`.
   package init(file: String) throws {
     do { try self.init(decoding: TextFile.readBytes(file, limit: 1 << 24)) } catch let error
-      as Malformed
+      as FormatError
     {
-      throw Diagnostic(
+      throw WitanError(
         "it isn't a checkpoint: \(error)", remedy: "give a file of witan client checkpoint",
         in: file
       )
@@ -125,12 +125,12 @@ extension ValueKind where Value == Parameters.Setting {
   /// `view-timeout=3s`
   package static let setting = ValueKind(
     placeholder: "NAME=VALUE",
-    parse: { (text) throws(Diagnostic) in
+    parse: { (text) throws(WitanError) in
       let parts = text.split(separator: "=").map(String.init)
       let names = Parameters.fields.map(\.name)
       guard parts.count == 2, let field = Parameters.fields.first(where: { $0.name == parts[0] })
       else {
-        throw Diagnostic(
+        throw WitanError(
           "is not a parameter with a value",
           remedy: "give one like window=256; there are \(names.listed(by: "and"))")
       }
@@ -142,7 +142,7 @@ extension ValueKind where Value == Parameters.Setting {
         }
       var trial = Parameters()
       guard field.set(&trial, value) else {
-        throw Diagnostic("is too large", remedy: "give less than 2^32")
+        throw WitanError("is too large", remedy: "give less than 2^32")
       }
       return Parameters.Setting(field: field, value: value)
     },

@@ -33,7 +33,7 @@ enum OfflineCommands {
     let governance: Governance = try outcome.value(or: Never.self)
     // It may also withdraw the signer's own approvals.
     if change != .cancel, let reason = governance.objection(to: change) {
-      throw Diagnostic("the change would be refused: \(reason)", remedy: "see witan network show")
+      throw WitanError("the change would be refused: \(reason)", remedy: "see witan network show")
     }
     let prepared = PreparedChange(
       network: client.genesis.digest, change: change,
@@ -74,16 +74,16 @@ enum OfflineCommands {
     guard let file = options.file, let path = options.genesis,
       (options.key == nil) == (options.out == nil)
     else {
-      throw Diagnostic(
+      throw WitanError(
         "an option is missing", remedy: "give --genesis, and both or none of --key and --out")
     }
     let genesis = try Genesis(file: path)
     let bytes = try TextFile.readBytes(file, limit: Bounds.blockBytes)
     guard let prepared = try? CBOR.decodeStrictly(PreparedChange.self, from: bytes) else {
-      throw Diagnostic("it isn't a prepared change", remedy: "create one with --prepare", in: file)
+      throw WitanError("it isn't a prepared change", remedy: "create one with --prepare", in: file)
     }
     guard prepared.network == genesis.digest else {
-      throw Diagnostic(
+      throw WitanError(
         "it is for another network", remedy: "don't sign it, or check --genesis", in: file)
     }
     let key = try options.key.map {
@@ -103,7 +103,7 @@ enum OfflineCommands {
     output.flush()
     output.note("type yes to sign this change")
     guard readLine() == "yes" else {
-      throw Diagnostic("nothing was signed", remedy: "type yes if you approve the change")
+      throw WitanError("nothing was signed", remedy: "type yes if you approve the change")
     }
     let request = Request(
       number: options.number ?? SystemClock.timeOfDay.rawValue, expiry: prepared.expiry,
@@ -133,7 +133,7 @@ enum OfflineCommands {
       case .approve(let change)? = request.directive,
       request.isSigned(chain: genesis.digest, scheme: .ed25519)
     else {
-      throw Diagnostic(
+      throw WitanError(
         "it isn't a signed approval for this network",
         remedy: "give the --out of witan network sign", in: file)
     }
@@ -144,7 +144,7 @@ enum OfflineCommands {
     while SystemClock.uptime < end, !output.isInterrupted() {
       switch relay.relay(request, within: min(options.timeout, .seconds(5))) {
       case .receipt(let receipt):
-        guard case .result(let result) = receipt.outcome else { throw ClientFailure.unknown }
+        guard case .result(let result) = receipt.outcome else { throw ClientError.unknown }
         try NetworkCommand.show(CBOR.decode(from: result), of: change, to: output)
         return .success
       case .replies(let replies, let lineage):
@@ -158,13 +158,13 @@ enum OfflineCommands {
         SystemClock.sleep(for: .milliseconds(250))
       }
     }
-    throw Diagnostic.environment(
+    throw WitanError.environment(
       "no quorum has confirmed the approval", remedy: "see witan client status, and submit it again"
     )
   }
 
   /// The refusal on which a quorum agrees, unless it may pass.
-  private static func refusal(in replies: [Reply], among members: Membership) -> Diagnostic? {
+  private static func refusal(in replies: [Reply], among members: Membership) -> WitanError? {
     let agreed = replies.map(\.body).first { body in
       members.quorum.isReached(
         by: members.power(of: replies.filter { $0.body == body }.map(\.signer)))
@@ -173,14 +173,14 @@ enum OfflineCommands {
     switch refusal {
     case .busy, .notServing: return nil
     case .stale:
-      return Diagnostic(
+      return WitanError(
         "a later request of this key has run, with the number \(agreed.lastNumber)",
         remedy: "sign the change again; if that machine's clock is behind, give a higher --number")
     case .forbidden:
-      return Diagnostic(
+      return WitanError(
         "the key is neither an administrator nor a member", remedy: "see witan network show")
     default:
-      return Diagnostic(
+      return WitanError(
         "the approval is refused: \(refusal)", remedy: "prepare and sign the change again")
     }
   }

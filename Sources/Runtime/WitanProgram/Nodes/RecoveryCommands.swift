@@ -58,7 +58,7 @@ enum RecoveryCommands {
         ofOneNetwork: isOneNetwork)
     else {
       guard isOneNetwork else {
-        throw Diagnostic("one folder has no certified state", remedy: "give another one")
+        throw WitanError("one folder has no certified state", remedy: "give another one")
       }
       output.show([
         Fact("differ", .bool(false), "states differ", "not at any checkpoint that both have")
@@ -141,7 +141,7 @@ enum RecoveryCommands {
       Fact("missing", .count(check.lostPages), "missing pages"),
     ])
     guard let problem = check.problem else { return .success }
-    throw Diagnostic.environment(
+    throw WitanError.environment(
       problem, remedy: "give further sources, or resume from a backup with witan node recover")
   }
 
@@ -181,7 +181,7 @@ enum RecoveryCommands {
       ]
     ) { options, output in
       guard let path = options.genesis, (options.out == nil) == (options.data == nil) else {
-        throw Diagnostic(
+        throw WitanError(
           "an option is missing", remedy: "give --genesis, and both or none of --out and --data")
       }
       let genesis = try Genesis(file: path)
@@ -192,7 +192,7 @@ enum RecoveryCommands {
           "the journal in \(folder.quotedPath) is damaged, and may lack its last blocks")
       }
       guard succession.lastKept > 0 else {
-        throw Diagnostic(
+        throw WitanError(
           "these folders have no complete state of this network",
           remedy: "check --genesis and --trust, or add a backup")
       }
@@ -201,7 +201,7 @@ enum RecoveryCommands {
       var members = succession.members
       if let out = options.out, let data = options.data {
         if let running = folders.first(where: { DataFolder($0).isInUse }) {
-          throw Diagnostic("its node is running", remedy: "stop all nodes first", in: running)
+          throw WitanError("its node is running", remedy: "stop all nodes first", in: running)
         }
         let kind = applications.first { $0.name == genesis.applicationName }
         let successor = try perform(
@@ -225,12 +225,12 @@ enum RecoveryCommands {
       return try Succession(
         of: genesis, from: options.checkpoint.map { try TrustedCheckpoint(file: $0) },
         sources: folders.map { try DataFolder($0).readSource() })
-    } catch Succession.Failure.conflict(let first, let second) {
-      throw Diagnostic(
+    } catch Succession.SourceError.conflict(let first, let second) {
+      throw WitanError(
         "it has another history than \(folders[first].quotedPath)",
         remedy: "leave out the one that you trust less", in: folders[second])
-    } catch Succession.Failure.unverifiable(let index) {
-      throw Diagnostic(
+    } catch Succession.SourceError.unverifiable(let index) {
+      throw WitanError(
         "its blocks can't be verified",
         remedy: "give the --genesis and --trust of its node, or leave it out", in: folders[index])
     }
@@ -275,7 +275,7 @@ enum RecoveryCommands {
     var succession = succession
     if kind == nil {
       guard succession.blocks.allSatisfy(\.requests.isEmpty) else {
-        throw Diagnostic(
+        throw WitanError(
           "only the program of \(genesis.applicationName.quoted) can execute the blocks after the certified state",
           remedy: "run that program, or drop them with --certified-only")
       }

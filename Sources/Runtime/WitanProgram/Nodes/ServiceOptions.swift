@@ -53,7 +53,7 @@ package struct ServiceOptions: Sendable {
       [".key", ".token"].first(where: file.hasSuffix).map { String(file.dropLast($0.count)) }
     }
     guard !names.isEmpty else {
-      throw Diagnostic(
+      throw WitanError(
         "it has no keys", remedy: "add a pair of files like app.key and app.token", in: folder)
     }
     return try Set(names).sorted().map { name in
@@ -66,13 +66,13 @@ package struct ServiceOptions: Sendable {
   package static func token(in file: String) throws -> String {
     let words = try TextFile.read(file, limit: 1 << 12).split { $0.isWhitespace }
     guard words.count == 1, words[0].count >= 16, words[0].allSatisfy(\.isASCII) else {
-      throw Diagnostic(
+      throw WitanError(
         "it isn't a token of at least 16 characters",
         remedy: "create one with: (umask 077; openssl rand -hex 32 > FILE)", in: file)
     }
     let status = witan_stat(file)
     guard status.exists, status.mode & 0o037 == 0 else {
-      throw Diagnostic(
+      throw WitanError(
         "other users can read or change it", remedy: "call chmod 600 on it", in: file)
     }
     return String(words[0])
@@ -82,7 +82,7 @@ package struct ServiceOptions: Sendable {
 extension ValueKind where Value == Address {
   static var portOrAddress: ValueKind {
     var kind = address
-    kind.parse = { (text) throws(Diagnostic) in
+    kind.parse = { (text) throws(WitanError) in
       try address.parse(text.isWholeNumber ? "127.0.0.1:\(text)" : text)
     }
     return kind
@@ -91,6 +91,6 @@ extension ValueKind where Value == Address {
 
 extension ValueKind where Value == RPCClient {
   package static let url = ValueKind(
-    placeholder: "URL", parse: { (text) throws(Diagnostic) in try RPCClient(url: text) },
+    placeholder: "URL", parse: { (text) throws(WitanError) in try RPCClient(url: text) },
     format: \.description)
 }

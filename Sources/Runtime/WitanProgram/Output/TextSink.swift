@@ -9,13 +9,13 @@ protocol TextSink: AnyObject {
   func write(_ text: String)
   func flush()
   /// The first failed write.
-  var failure: Diagnostic? { get }
+  var failure: WitanError? { get }
 }
 
 /// A sink that keeps the text in memory.
 final class MemorySink: TextSink {
   private(set) var text = ""
-  let failure: Diagnostic? = nil
+  let failure: WitanError? = nil
 
   func write(_ text: String) { self.text += text }
   func flush() {}
@@ -28,7 +28,7 @@ package final class DescriptorSink: TextSink {
   private let name: String
   private var pending: [UInt8] = []
   /// The first failed write, after which nothing is written.
-  package private(set) var failure: Diagnostic?
+  package private(set) var failure: WitanError?
 
   package init(_ descriptor: Int32, named name: String) {
     self.descriptor = descriptor
@@ -45,7 +45,7 @@ package final class DescriptorSink: TextSink {
     guard failure == nil,
       let code = pending.withUnsafeBytes({ Descriptor.write($0, to: descriptor) })
     else { return }
-    failure = Diagnostic.environment(
+    failure = WitanError.environment(
       "can't write to \(name): \(String(cString: witan_strerror(code)))",
       remedy: "check the disk or pipe, and try again")
   }

@@ -27,7 +27,7 @@ package enum HelpCommand {
       var syntax = program().syntax
       for word in path {
         guard let next = syntax.subcommands.first(where: { $0.name == word }) else {
-          throw Diagnostic.unknownCommand(word, among: syntax.subcommands.map(\.name))
+          throw WitanError.unknownCommand(word, among: syntax.subcommands.map(\.name))
         }
         syntax = next
       }

@@ -67,13 +67,13 @@ package struct Program: Sendable {
     do {
       let call = try resolve(arguments, &path)
       return try call.body(Output(of: path.joined(separator: " "), call.shared, in: environment))
-    } catch let error as Diagnostic {
+    } catch let error as WitanError {
       return report(error, by: path, in: environment)
-    } catch let error as Deployment.InvalidRevision {
-      let invalid = Diagnostic("\(error)", remedy: "see Documentation/Build/Upgrades.md")
+    } catch let error as Deployment.RevisionError {
+      let invalid = WitanError("\(error)", remedy: "see Documentation/Build/Upgrades.md")
       return report(invalid, by: path, in: environment)
     } catch {
-      let unexpected = Diagnostic.environment(
+      let unexpected = WitanError.environment(
         "unexpected error: \(error)", remedy: "please report this bug")
       return report(unexpected, by: path, in: environment)
     }
@@ -81,7 +81,7 @@ package struct Program: Sendable {
 
   /// Prints `witan simulate: --loss 1.2 is not a probability; give a number from 0 to 1`.
   private func report(
-    _ error: Diagnostic, by path: [String], in environment: Environment
+    _ error: WitanError, by path: [String], in environment: Environment
   ) -> ExitCode {
     let call = path.joined(separator: " ")
     environment.output.flush()
@@ -97,7 +97,7 @@ package struct Program: Sendable {
 extension Program {
   /// Finds the command and parses its arguments. `path` becomes the command's path, also if this
   /// throws.
-  func resolve(_ arguments: [String], _ path: inout [String]) throws(Diagnostic) -> Command.Call {
+  func resolve(_ arguments: [String], _ path: inout [String]) throws(WitanError) -> Command.Call {
     var rest = arguments[...]
     let options = try parseGlobalOptions(&rest)
     if options.version { return Command.Call(shared: options.shared, body: printVersion) }
@@ -109,7 +109,7 @@ extension Program {
       guard let nested = syntax.tree.dropFirst().first(where: { $0.name == word }) else {
         throw .unknownCommand(word, among: commands.map(\.name))
       }
-      throw Diagnostic("there is no command \(word.quoted)", remedy: "did you mean \(nested.call)?")
+      throw WitanError("there is no command \(word.quoted)", remedy: "did you mean \(nested.call)?")
     }
     path.append(rest.removeFirst())
     while let (index, next) = current.subcommand(in: rest) {
@@ -123,7 +123,7 @@ extension Program {
       let names = current.subcommands.map(\.name)
       guard let word = current.words(in: rest).last.map({ rest[$0] }), !word.contains(".")
       else {
-        throw Diagnostic("a command is missing", remedy: "give \(names.listed(by: "or"))")
+        throw WitanError("a command is missing", remedy: "give \(names.listed(by: "or"))")
       }
       throw .unknownCommand(word, among: names)
     }
@@ -142,7 +142,7 @@ extension Program {
 
   private func parseGlobalOptions(
     _ rest: inout ArraySlice<String>
-  ) throws(Diagnostic) -> GlobalOptions {
+  ) throws(WitanError) -> GlobalOptions {
     let parser = ArgumentParser<GlobalOptions>(
       parameters: SharedOptions.parameters.map { $0.lifted(into: \.shared) }
         + GlobalOptions.parameters)
@@ -173,11 +173,11 @@ extension Program {
   }
 }
 
-extension Diagnostic {
-  static func unknownCommand(_ word: String, among names: [String]) -> Diagnostic {
+extension WitanError {
+  static func unknownCommand(_ word: String, among names: [String]) -> WitanError {
     let guess = Suggestion.remedy(for: word, among: names)
     let choices = names.isEmpty ? "remove it" : "give \(names.listed(by: "or"))"
-    return Diagnostic("there is no command \(word.quoted)", remedy: guess ?? choices)
+    return WitanError("there is no command \(word.quoted)", remedy: guess ?? choices)
   }
 }
 

@@ -16,22 +16,24 @@ package struct GivenClaim: Sendable {
   /// claims.
   package static func read(
     _ path: String, budget: UInt32, _ expected: Expected? = nil
-  ) throws -> [Result<GivenClaim, Unreadable>] {
+  ) throws -> [Result<GivenClaim, UnreadableScriptError>] {
     let name = path == "-" ? "standard input" : path
     let bytes = try TextFile.readBytes(
       path == "-" ? "/dev/stdin" : path, limit: ScriptBounds.fileBytes)
     let parts: [[UInt8]]
     do { parts = try ClaimFile.parts(of: bytes) } catch {
-      return [.failure(Unreadable(name: name, fault: "\(error)"))]
+      return [.failure(UnreadableScriptError(name: name, problem: "\(error)"))]
     }
     return try parts.enumerated().map { index, part in
       let name = parts.count > 1 ? "\(name)#\(index + 1)" : name
-      do throws(ClaimFile.Fault) {
+      do throws(ClaimFile.ReadingError) {
         let file = try ClaimFile(part, title: title(of: part, named: name), budget: budget)
         return .success(GivenClaim(name: name, file: try file.expecting(expected)))
       } catch {
-        if case .script = error { return .failure(Unreadable(name: name, fault: "\(error)")) }
-        throw Diagnostic("\(error)", remedy: "see witan help judge", in: name)
+        if case .script = error {
+          return .failure(UnreadableScriptError(name: name, problem: "\(error)"))
+        }
+        throw WitanError("\(error)", remedy: "see witan help judge", in: name)
       }
     }
   }
@@ -52,14 +54,14 @@ package struct GivenClaim: Sendable {
   /// Like `read`, but an invalid script is a usage error.
   package static func readValid(_ path: String, budget: UInt32) throws -> [GivenClaim] {
     try read(path, budget: budget).map { result in
-      try result.mapError { Diagnostic($0.fault, remedy: "correct the claim", in: $0.name) }.get()
+      try result.mapError { WitanError($0.problem, remedy: "correct the claim", in: $0.name) }.get()
     }
   }
 
   /// The script of a claim is invalid.
-  package struct Unreadable: Error {
+  package struct UnreadableScriptError: Error {
     package let name: String
-    package let fault: String
+    package let problem: String
   }
 
   /// A claim that can be judged, or the ruling if no witness was found.
@@ -98,7 +100,7 @@ package enum Expected: String, CaseIterable, Sendable {
 }
 
 extension ClaimFile {
-  fileprivate func expecting(_ expected: Expected?) throws(Fault) -> ClaimFile {
+  fileprivate func expecting(_ expected: Expected?) throws(ReadingError) -> ClaimFile {
     guard let expected else { return self }
     let isSat = if case .satisfiable = claim.expectation { true } else { false }
     guard isSat != (expected == .sat) else { return self }

@@ -62,7 +62,8 @@ package enum JudgeCommand {
           case .ruling(let ruling): results.append((given.name, "", MeasuredRuling(ruling)))
           }
         case .failure(let error):
-          results.append((error.name, "", MeasuredRuling(Ruling(.rejected(.script(error.fault))))))
+          results.append(
+            (error.name, "", MeasuredRuling(Ruling(.rejected(.script(error.problem))))))
         }
       }
     }

@@ -51,7 +51,7 @@ package enum ProveCommand {
     do {
       proofs = try options.rule == nil ? ProtocolProof.all() : [.safety(without: options.rule)]
     } catch {
-      throw Diagnostic.environment("\(error)", remedy: "check Z3 \(SolverContext.version)")
+      throw WitanError.environment("\(error)", remedy: "check Z3 \(SolverContext.version)")
     }
     for proof in proofs {
       let mark = output.paint(

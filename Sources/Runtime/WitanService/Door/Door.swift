@@ -16,7 +16,7 @@ protocol AnyDoor: Sendable {
   /// The number of the key that belongs to the token in a header `Authorization`.
   func user(with authorization: String) -> Int?
   /// Returns nil if the door has no such method.
-  func answer(_ call: JSONRPC.Call, of user: Int) async throws(RPCFailure) -> JSON?
+  func answer(_ call: JSONRPC.Call, of user: Int) async throws(RPCError) -> JSON?
 }
 
 /// Each key gets an equal part of these limits, except for `answerBytes`. A flood with one token
@@ -37,7 +37,7 @@ enum DoorLimits {
 /// Serves an application's API to the node's own organisation. The node signs the calls, and
 /// verifies their results, as any client does.
 final class Door<App: ReplicatedApplication>: AnyDoor {
-  private typealias Outcome = Result<JSON, RPCFailure>
+  private typealias Outcome = Result<JSON, RPCError>
 
   /// Each kind has its own limit. A poll waits for events, and the service doesn't notice if its
   /// caller leaves, so abandoned polls must not keep reads out.
@@ -65,27 +65,27 @@ final class Door<App: ReplicatedApplication>: AnyDoor {
   /// The users by the digests of their headers. The time of a look-up reveals nothing about a token.
   private let tokens: [Digest: Int]
 
-  init(of node: Node<App>, keys: [DoorKey]) throws(Diagnostic) {
+  init(of node: Node<App>, keys: [DoorKey]) throws(WitanError) {
     var distinct: [Ed25519.SecretKey] = []
     var tokens: [Digest: Int] = [:]
     let members = node.configuration.genesis.members.members.map(\.key)
     for entry in keys {
       let key = entry.key.publicKey
       guard key != node.configuration.key.publicKey, !members.contains(key) else {
-        throw Diagnostic("a key of the door is a node's key", remedy: "create a new key for it")
+        throw WitanError("a key of the door is a node's key", remedy: "create a new key for it")
       }
       let user = distinct.firstIndex { $0.publicKey == key } ?? distinct.count
       if user == distinct.count { distinct.append(entry.key) }
       guard entry.token.count >= 16,
         tokens.updateValue(user, forKey: Self.digest(of: "Bearer \(entry.token)")) == nil
       else {
-        throw Diagnostic(
+        throw WitanError(
           "a token of the door is short, or is given twice",
           remedy: "create each one with: openssl rand -hex 32")
       }
     }
     guard distinct.count <= ApplicationClient<App>.sharingLimit else {
-      throw Diagnostic(
+      throw WitanError(
         "the door has \(distinct.count) keys",
         remedy: "give at most \(ApplicationClient<App>.sharingLimit)")
     }
@@ -102,7 +102,7 @@ final class Door<App: ReplicatedApplication>: AnyDoor {
 
   func user(with authorization: String) -> Int? { tokens[Self.digest(of: authorization)] }
 
-  func answer(_ call: JSONRPC.Call, of number: Int) async throws(RPCFailure) -> JSON? {
+  func answer(_ call: JSONRPC.Call, of number: Int) async throws(RPCError) -> JSON? {
     let user = users[number]
     guard let operation = try methods.operation(of: call) else { return .none }
     switch operation {
@@ -142,7 +142,7 @@ final class Door<App: ReplicatedApplication>: AnyDoor {
 
   /// Getting a client from the node interrupts the replica's thread, but it also renews the
   /// client's trust in the members. It is therefore done once a minute.
-  private func client(of user: User) async throws(RPCFailure) -> ApplicationClient<App> {
+  private func client(of user: User) async throws(RPCError) -> ApplicationClient<App> {
     let now = SystemClock.uptime
     if let (client, since) = user.client.withLock({ $0 }), now - since < .seconds(60) {
       return client
@@ -191,13 +191,13 @@ final class Door<App: ReplicatedApplication>: AnyDoor {
   /// The task that runs the ticket's call. It is started only if the ticket is unused.
   private func submitOnce(
     _ call: ClientCall, isTransaction: Bool, for user: User, ticket: String
-  ) throws(RPCFailure) -> Task<Outcome, Never> {
+  ) throws(RPCError) -> Task<Outcome, Never> {
     var writer = ByteWriter()
     if case .commands(let commands) = call.kind {
       for command in commands { writer.write(bytes: command) }
     }
     let digest = SHA256.hash(writer.bytes + [isTransaction ? 1 : 0, call.needsReceipt ? 1 : 0])
-    return try user.tickets.withLock { (book) throws(RPCFailure) in
+    return try user.tickets.withLock { (book) throws(RPCError) in
       switch try book.status(of: ticket, for: digest) {
       case .used(let task): return task
       case .forgotten:
@@ -222,7 +222,7 @@ final class Door<App: ReplicatedApplication>: AnyDoor {
     case .success(let json): size = json.memory
     case .failure(let failure):
       // These two ask the caller to try again, which must be possible with the same ticket.
-      guard ![DoorError.busy.rawValue, RPCFailure.unavailable("").code].contains(failure.code)
+      guard ![DoorError.busy.rawValue, RPCError.unavailable("").code].contains(failure.code)
       else {
         return user.tickets.withLock { $0.release(ticket) }
       }
@@ -249,7 +249,7 @@ final class Door<App: ReplicatedApplication>: AnyDoor {
         throw failure
       }
     }
-    guard !values.isEmpty else { throw ClientFailure.unknown }
+    guard !values.isEmpty else { throw ClientError.unknown }
     return values
   }
 
@@ -257,7 +257,7 @@ final class Door<App: ReplicatedApplication>: AnyDoor {
 
   private func read(
     for user: User, _ body: (ApplicationClient<App>) async throws -> JSON
-  ) async throws(RPCFailure) -> JSON {
+  ) async throws(RPCError) -> JSON {
     try await withClient(of: user, for: .read, body).get()
   }
 
@@ -287,7 +287,7 @@ final class Door<App: ReplicatedApplication>: AnyDoor {
     guard block > user.knownBlock.withLock({ $0 }) else { return }
     let latest = try await client.perform(.barrier).block
     user.knownBlock.withLock { $0 = max($0, latest) }
-    if block > latest { throw Aborted.unknownCursor }
+    if block > latest { throw AbortError.unknownCursor }
   }
 
   private func events(

@@ -1,7 +1,7 @@
 import Witan
 import WitanText
 
-extension RPCFailure {
+extension RPCError {
   var declaration: JSON { ["code": .count(code), "message": .string(message)] }
 }
 
@@ -37,22 +37,22 @@ enum DoorError: Int {
     return .object(declaration.members + [JSON.Member(key: "x-data-schema", value: data.json)])
   }
 
-  func failure(_ detail: String) -> RPCFailure {
-    RPCFailure(code: rawValue, message: message, detail: detail)
+  func failure(_ detail: String) -> RPCError {
+    RPCError(code: rawValue, message: message, detail: detail)
   }
 
   /// The failure of a call for which the client has thrown `error`.
-  static func failure(for error: any Error, isRead: Bool) -> RPCFailure {
+  static func failure(for error: any Error, isRead: Bool) -> RPCError {
     switch error {
-    case let failure as RPCFailure: failure
-    case Aborted.eventsLost: eventsLost.failure("\(error)")
-    case is Aborted: notExecuted.failure("\(error)")
-    case ClientFailure.forbidden where isRead: notExecuted.failure("\(error)")
-    case ClientFailure.notSent(.queueFull): busy.failure("\(error)")
-    case is Diagnostic where isRead: notExecuted.failure("\(error)")
+    case let failure as RPCError: failure
+    case AbortError.eventsLost: eventsLost.failure("\(error)")
+    case is AbortError: notExecuted.failure("\(error)")
+    case ClientError.forbidden where isRead: notExecuted.failure("\(error)")
+    case ClientError.notSent(.queueFull): busy.failure("\(error)")
+    case is WitanError where isRead: notExecuted.failure("\(error)")
     case _ where isRead: .unavailable("\(error)")
     default:
-      switch (error as? ClientFailure)?.effect {
+      switch (error as? ClientError)?.effect {
       case .ran: replyLost.failure("\(error)")
       case .willNeverRun: notExecuted.failure("\(error)")
       case .mayStillRun, nil: unknown.failure("\(error)")

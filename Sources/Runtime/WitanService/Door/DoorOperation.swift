@@ -41,7 +41,7 @@ package struct DoorMethods<App: ReplicatedApplication>: Sendable {
   var signatures: [RPCSignature] { methods.map(\.signature) }
 
   /// Returns nil if the door has no such method.
-  package func operation(of call: JSONRPC.Call) throws(RPCFailure) -> DoorOperation? {
+  package func operation(of call: JSONRPC.Call) throws(RPCError) -> DoorOperation? {
     guard let (signature, parse) = methods.first(where: { $0.signature.name == call.method }) else {
       return nil
     }
@@ -56,7 +56,7 @@ package struct DoorMethods<App: ReplicatedApplication>: Sendable {
     _ name: String, _ summary: String, _ parameters: [RPCMethod.Parameter], returns result: Schema,
     errors: [DoorError] = [], _ parse: @escaping Parse
   ) {
-    let common = [RPCFailure.tooLarge, .unavailable("")].map(\.declaration)
+    let common = [RPCError.tooLarge, .unavailable("")].map(\.declaration)
     let declared = (errors + [.notExecuted, .busy]).map {
       $0.declaration(hasFailure: App.Failure.self != Never.self)
     }
@@ -90,7 +90,7 @@ package struct DoorMethods<App: ReplicatedApplication>: Sendable {
     ) { arguments in
       let commands = try arguments["commands"].decode([App.Command].self, named: "the commands")
       guard !commands.isEmpty else {
-        throw Diagnostic("there is no command", remedy: "give at least one")
+        throw WitanError("there is no command", remedy: "give at least one")
       }
       return try Self.submit(commands, isTransaction: true, arguments)
     }
@@ -178,7 +178,7 @@ extension RPCMethod.Arguments {
   fileprivate func cursor<Cursor: LosslessStringConvertible>(_ name: String) throws -> Cursor? {
     guard let text = self[name].string else { return nil }
     guard let cursor = Cursor(text) else {
-      throw Diagnostic("\(name) isn't a cursor", remedy: "give one that this method has returned")
+      throw WitanError("\(name) isn't a cursor", remedy: "give one that this method has returned")
     }
     return cursor
   }

@@ -39,7 +39,7 @@ struct TicketBook<Outcome> {
   }
 
   /// Throws if the text is no ticket, or if the ticket was used for another call.
-  func status(of ticket: String, for call: Digest) throws(RPCFailure) -> Status {
+  func status(of ticket: String, for call: Digest) throws(RPCError) -> Status {
     let parts = ticket.split(separator: "-", omittingEmptySubsequences: false)
     guard parts.count == 2, let number = UInt64(parts[1]), parts[0] != name || number <= issued
     else { throw .parameters("this isn't a ticket; get one from app_getTickets") }

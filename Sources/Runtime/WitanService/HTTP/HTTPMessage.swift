@@ -19,7 +19,14 @@ package struct HTTPRequest: Sendable {
   package var body: [UInt8] = []
 }
 
-package struct HTTPResponse: Error, Sendable {
+/// Ends the handling of a request early.
+struct HTTPError: Error {
+  let response: HTTPResponse
+
+  init(_ response: HTTPResponse) { self.response = response }
+}
+
+package struct HTTPResponse: Sendable {
   package enum Body: Sendable {
     case bytes([UInt8])
     /// An open file, which the server closes.

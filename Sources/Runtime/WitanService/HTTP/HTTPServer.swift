@@ -121,10 +121,10 @@ package final class HTTPServer {
 
   private static let idleSeconds: UInt32 = 15
 
-  init(at address: Address, connections: Int, _ handler: Service) throws(Diagnostic) {
+  init(at address: Address, connections: Int, _ handler: Service) throws(WitanError) {
     let listener: (socket: Int32, port: UInt16)
     do { listener = try address.resolved().listen() } catch {
-      throw Diagnostic.environment(
+      throw WitanError.environment(
         "can't serve HTTP at \(address): \(error)",
         remedy: "stop the program that uses the port, or choose another, like \(address.port &+ 1)")
     }
@@ -177,7 +177,7 @@ package final class HTTPServer {
       let daemon = withVaList(
         options, { MHD_start_daemon_va(flags, 0, nil, nil, handle, pointer, $0) })
     else {
-      throw Diagnostic.environment("can't start the HTTP server", remedy: "end other programs")
+      throw WitanError.environment("can't start the HTTP server", remedy: "end other programs")
     }
     self.daemon = daemon
   }
@@ -203,7 +203,7 @@ package final class HTTPServer {
       state.pointee = Unmanaged.passRetained(Upload(request, limit: limit, on: connection))
         .toOpaque()
       return .YES
-    } catch { return send(error, over: connection) }
+    } catch { return send(error.response, over: connection) }
   }
 
   /// Takes a part of the body. An empty part ends it, and comes again when the response is ready.

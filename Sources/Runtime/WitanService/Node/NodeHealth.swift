@@ -78,7 +78,7 @@ struct NodeHealth: Sendable {
   var obstacle: String? {
     if let stuck { return stuck }
     if !isResponsive { return "the replica doesn't run" }
-    if let fault = inspection.brokenInvariant { return "the replica has stopped: \(fault)" }
+    if let invariant = inspection.brokenInvariant { return "the replica has stopped: \(invariant)" }
     if status.isDiskFull { return "the disk is full" }
     if status.isFollower { return missingFeed ?? missingState }
     if status.isRejoining { return "the replica lost its journal, and doesn't vote yet" }

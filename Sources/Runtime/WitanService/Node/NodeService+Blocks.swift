@@ -81,17 +81,17 @@ extension NodeService {
     ) { [self] arguments in
       let (verifier, isMember) = try inspect { ($0.verifier, $0.replica.hasSeat) }
       guard isMember else {
-        throw RPCFailure.unavailable(
+        throw RPCError.unavailable(
           "this node isn't a member; send it to a member, or to a gateway")
       }
       let verified: Verified<Request>
       do { verified = try verifier.verify(Request(decoding: arguments.bytes("transaction"))) } catch
       {
-        throw RPCFailure.parameters("the transaction isn't valid on this network: \(error)")
+        throw RPCError.parameters("the transaction isn't valid on this network: \(error)")
       }
       let request = verified.value
       guard !request.isDirective else {
-        throw RPCFailure.parameters(
+        throw RPCError.parameters(
           "it would change the network; use the command `network` for that")
       }
       history {
@@ -165,14 +165,14 @@ extension NodeService {
     ) { [self] arguments in
       let query = arguments.bytes("query")
       guard query.count <= Bounds.queryBytes else {
-        throw RPCFailure.parameters("a query has \(Bounds.queryBytes) bytes at most")
+        throw RPCError.parameters("a query has \(Bounds.queryBytes) bytes at most")
       }
       // No client has this key, and the application's first state doesn't name it either.
       let stranger = PublicKey(bytes: configuration.genesis.digest.bytes) ?? PublicKey()
       guard let (answer, block) = node.answerBlocking(query, for: stranger) else {
-        throw RPCFailure.unavailable("the node has no state yet; it may be starting")
+        throw RPCError.unavailable("the node has no state yet; it may be starting")
       }
-      guard let answer else { throw RPCFailure.parameters("the application refuses the query") }
+      guard let answer else { throw RPCError.parameters("the application refuses the query") }
       return ["block": .unsigned(block.rawValue), "answer": .hex(answer)]
     }
   }

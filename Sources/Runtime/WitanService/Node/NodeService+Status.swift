@@ -156,10 +156,10 @@ extension NodeService {
       ], returns: ["events": [.any], "cursor": .count, "missed": .count], cost: .high
     ) { [self] arguments in
       let kinds = try (arguments["kinds"].array ?? []).map { name in
-        do throws(Diagnostic) {
+        do throws(WitanError) {
           return try EventCatalogue.replicas.kind(named: name.string ?? "")
         } catch {
-          throw RPCFailure.parameters("\((name.string ?? "").quoted) \(error)")
+          throw RPCError.parameters("\((name.string ?? "").quoted) \(error)")
         }
       }
       let wanted = kinds.isEmpty ? EventKinds.all : EventKinds(kinds)

@@ -33,7 +33,7 @@ public final class NodeService<App: ReplicatedApplication>: Sendable {
     observed.observer = recorder
     node = try Node(application, observed)
     guard http.allowsOneToken || !http.door.contains(where: { $0.token == http.token }) else {
-      throw Diagnostic(
+      throw WitanError(
         "the door has the operator's token, so anyone who watches the node could spend",
         remedy: "give the door a token of its own")
     }
@@ -57,7 +57,7 @@ public final class NodeService<App: ReplicatedApplication>: Sendable {
     offer.door = door
     offer.fallback = { [hasDoor = door != nil] call, _ in
       guard call.method.hasPrefix("app_") else { return .none }
-      throw RPCFailure.unauthorised(
+      throw RPCError.unauthorised(
         hasDoor
           ? "send a token of the door as Authorization: Bearer TOKEN"
           : "this node has no door; start it with --door")
@@ -96,7 +96,7 @@ public final class NodeService<App: ReplicatedApplication>: Sendable {
   /// Copies values from the host, on the replica's thread. Votes wait meanwhile.
   public func inspect<Value: Sendable>(
     _ body: @escaping @Sendable (Host) -> Value
-  ) throws(RPCFailure) -> Value {
+  ) throws(RPCError) -> Value {
     guard let value = node.inspect({ body($0) }) else {
       throw .unavailable(
         node.status.migrationText ?? "the replica doesn't answer; it may be starting")
@@ -265,7 +265,7 @@ extension NodeService {
   /// Reads the node's latest state for a JSON-RPC method. All tables can be read.
   public func read<Value>(_ body: (Snapshot) throws -> Value) throws -> Value {
     if let value = try node.readBlocking(body) { return value }
-    throw RPCFailure.unavailable("the node has no state yet; it may be starting")
+    throw RPCError.unavailable("the node has no state yet; it may be starting")
   }
 }
 

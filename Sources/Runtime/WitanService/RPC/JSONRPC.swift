@@ -40,7 +40,7 @@ package struct JSONRPC: Sendable {
     mutating func nextCall() -> Call? {
       while let asked = calls.first {
         if form == .short { return JSONRPC.shortCall(asked) }
-        do throws(RPCFailure) {
+        do throws(RPCError) {
           let call = try JSONRPC.call(asked)
           if answers.count < answerLimit { return call }
           record(.failure(.tooLarge))
@@ -52,7 +52,7 @@ package struct JSONRPC: Sendable {
       return nil
     }
 
-    mutating func record(_ result: Result<JSON, RPCFailure>) {
+    mutating func record(_ result: Result<JSON, RPCError>) {
       // A notification has no ID, and gets no response.
       guard let asked = calls.popFirst(), let id = form == .short ? JSON.null : asked["id"] else {
         return
@@ -77,7 +77,7 @@ package struct JSONRPC: Sendable {
 
   /// Answers a request; nil if it has only notifications.
   package func answer(
-    _ body: [UInt8], by method: (Call) throws(RPCFailure) -> JSON
+    _ body: [UInt8], by method: (Call) throws(RPCError) -> JSON
   ) -> [UInt8]? {
     var exchange = exchange(for: body)
     while let call = exchange.nextCall() {
@@ -87,14 +87,14 @@ package struct JSONRPC: Sendable {
   }
 
   func exchange(for body: [UInt8]) -> Exchange {
-    do throws(RPCFailure) {
+    do throws(RPCError) {
       let asked = try read(body)
       guard let calls = asked.array else {
         let form: Exchange.Form = Self.shortCall(asked) == nil ? .single : .short
         return Exchange(form: form, answerLimit: .max, calls: [asked])
       }
       guard (1...batchLimit).contains(calls.count) else {
-        throw RPCFailure.invalid("a batch has 1 to \(batchLimit) calls, and this \(calls.count)")
+        throw RPCError.invalid("a batch has 1 to \(batchLimit) calls, and this \(calls.count)")
       }
       return Exchange(form: .batch, answerLimit: answerLimit, calls: calls[...])
     } catch {
@@ -103,23 +103,23 @@ package struct JSONRPC: Sendable {
   }
 
   /// The response to a request that is refused as a whole.
-  static func response(_ failure: RPCFailure) -> [UInt8] {
+  static func response(_ failure: RPCError) -> [UInt8] {
     Array(response(failure, to: .null).text.utf8)
   }
 
-  private func read(_ body: [UInt8]) throws(RPCFailure) -> JSON {
+  private func read(_ body: [UInt8]) throws(RPCError) -> JSON {
     guard body.count <= bodyLimit else {
       throw .unreadable("a body has \(bodyLimit) bytes at most, and this \(body.count)")
     }
     guard let text = String(validating: body, as: UTF8.self) else {
       throw .unreadable("a body is UTF-8")
     }
-    do throws(JSON.Malformed) { return try JSON(parsing: text) } catch {
+    do throws(JSON.SyntaxError) { return try JSON(parsing: text) } catch {
       throw .unreadable("after \(error.offset) bytes \(error.expected) should follow")
     }
   }
 
-  private static func call(_ asked: JSON) throws(RPCFailure) -> Call {
+  private static func call(_ asked: JSON) throws(RPCError) -> Call {
     guard case .object = asked else { throw .invalid("a call is an object") }
     guard asked["jsonrpc"] == "2.0" else { throw .invalid("\"jsonrpc\" must be \"2.0\"") }
     guard let method = asked["method"]?.string else { throw .invalid("\"method\" must be a text") }
@@ -141,7 +141,7 @@ package struct JSONRPC: Sendable {
     return Call(method: method, parameters: asked["params"])
   }
 
-  private static func response(_ failure: RPCFailure, to id: JSON) -> JSON {
+  private static func response(_ failure: RPCError, to id: JSON) -> JSON {
     let error: JSON = [
       "code": .count(failure.code), "message": .string(failure.message),
       "data": failure.data ?? .string(failure.detail),

@@ -13,9 +13,9 @@ public struct RPCClient: Sendable, CustomStringConvertible {
   private static let timeout: Micros = .seconds(10)
 
   /// Takes a URL like `http://127.0.0.1:8600`.
-  public init(url: String) throws(Diagnostic) {
+  public init(url: String) throws(WitanError) {
     guard !url.hasPrefix("https://") else {
-      throw Diagnostic(
+      throw WitanError(
         "uses TLS, which nodes don't serve",
         remedy: "give the node's own http:// address, through an SSH tunnel if it is remote")
     }
@@ -23,14 +23,14 @@ public struct RPCClient: Sendable, CustomStringConvertible {
     let host = rest.prefix { $0 != "/" }
     guard let address = (try? Address(String(host))) ?? (try? Address("\(host):80")),
       rest.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F })
-    else { throw Diagnostic("is not a URL", remedy: "give one like http://127.0.0.1:8600") }
+    else { throw WitanError("is not a URL", remedy: "give one like http://127.0.0.1:8600") }
     self.address = address
     path = host.count == rest.count ? "/" : String(rest.dropFirst(host.count))
   }
 
   public var description: String { "http://\(address)\(path == "/" ? "" : path)" }
 
-  /// Throws the server's `RPCFailure`, or a `Diagnostic` if there is no valid answer.
+  /// Throws the server's `RPCError`, or a `WitanError` if there is no valid answer.
   package func call(_ method: String, _ parameters: JSON = []) throws -> JSON {
     let body: JSON = ["jsonrpc": "2.0", "id": 1, "method": .string(method), "params": parameters]
     let text = try post(body.text)
@@ -39,7 +39,7 @@ public struct RPCClient: Sendable, CustomStringConvertible {
     guard let error = answer?["error"], case .integer(let code)? = error["code"] else {
       throw failure("it answered \(String(text.prefix { !$0.isNewline }).quoted)")
     }
-    throw RPCFailure(
+    throw RPCError(
       code: Int(code), message: error["message"]?.string ?? "",
       detail: error["data"].map { $0.string ?? $0.text } ?? "")
   }
@@ -53,12 +53,12 @@ public struct RPCClient: Sendable, CustomStringConvertible {
     }
   }
 
-  private func failure(_ reason: String) -> Diagnostic {
+  private func failure(_ reason: String) -> WitanError {
     .environment("can't call \(self): \(reason)", remedy: "check that a node serves HTTP there")
   }
 
   /// Returns the body of the response. With HTTP/1.0 it ends where the connection does.
-  private func post(_ body: String) throws(Diagnostic) -> String {
+  private func post(_ body: String) throws(WitanError) -> String {
     let socket = try connect()
     defer { witan_close(socket) }
     let head = [
@@ -84,7 +84,7 @@ public struct RPCClient: Sendable, CustomStringConvertible {
     return String(decoding: response[gap.upperBound...], as: UTF8.self)
   }
 
-  private func connect() throws(Diagnostic) -> Int32 {
+  private func connect() throws(WitanError) -> Int32 {
     let peer: SocketAddress
     do { peer = try address.resolved() } catch { throw failure("\(error)") }
     let socket = witan_connect(peer.raw, Int32(Self.timeout.rawValue / 1_000_000))

@@ -43,7 +43,7 @@ public struct RPCMethod: Sendable {
   let signature: RPCSignature
   let cost: Cost
   let needsToken: Bool
-  /// May throw a `RPCFailure`, or a `Diagnostic` about the parameters.
+  /// May throw a `RPCError`, or a `WitanError` about the parameters.
   private let handler: @Sendable (Arguments) throws -> JSON
 
   /// With `needsToken: false`, everyone who reaches the port can call the method.
@@ -59,13 +59,13 @@ public struct RPCMethod: Sendable {
     self.handler = handler
   }
 
-  package func call(_ given: JSON?) throws(RPCFailure) -> JSON {
+  package func call(_ given: JSON?) throws(RPCError) -> JSON {
     let arguments = try signature.arguments(given)
-    return try RPCFailure.catching { try handler(arguments) }
+    return try RPCError.catching { try handler(arguments) }
   }
 }
 
-extension RPCFailure {
+extension RPCError {
   static func unauthorised(_ detail: String) -> Self {
     Self(code: -32_001, message: "Unauthorised", detail: detail)
   }
@@ -80,7 +80,7 @@ extension RPCFailure {
   static func catching(_ body: () throws -> JSON) throws(Self) -> JSON {
     do { return try body() } catch let failure as Self {
       throw failure
-    } catch let error as Diagnostic {
+    } catch let error as WitanError {
       throw error.cause == .environment ? .unavailable("\(error)") : .parameters("\(error)")
     } catch { throw Self(code: -32_603, message: "Internal error", detail: "\(error)") }
   }

@@ -21,7 +21,7 @@ struct RPCSignature: Sendable {
     self.remarks = remarks
   }
 
-  func arguments(_ given: JSON?) throws(RPCFailure) -> RPCMethod.Arguments {
+  func arguments(_ given: JSON?) throws(RPCError) -> RPCMethod.Arguments {
     let given = given ?? []
     let names = parameters.map(\.name)
     let isKnown: Bool =

@@ -46,7 +46,7 @@ private final class ValueDecoder: Decoder, SingleValueDecodingContainer {
       }
       return value
     }
-    do { return try Value(from: self) } catch let error as Diagnostic { throw error } catch {
+    do { return try Value(from: self) } catch let error as WitanError { throw error } catch {
       if isChoice, !names.isEmpty {
         throw unknownName ?? mismatch("exactly one of \(names.listed(by: "or"))")
       }
@@ -69,21 +69,21 @@ private final class ValueDecoder: Decoder, SingleValueDecodingContainer {
 
   private var place: String { path.isEmpty ? whole : path.joined(separator: ".").quoted }
 
-  private func mismatch(_ expectation: String) -> Diagnostic {
+  private func mismatch(_ expectation: String) -> WitanError {
     let text = json.text
-    return Diagnostic(
+    return WitanError(
       "\(place) can't be \(text.prefix(80))\(text.count > 80 ? "…" : "")",
       remedy: "give \(expectation)")
   }
 
-  private func unexpected(_ name: String) -> Diagnostic {
+  private func unexpected(_ name: String) -> WitanError {
     let choices = names.isEmpty ? "remove it" : "it has \(names.listed(by: "and"))"
-    return Diagnostic(
+    return WitanError(
       "\(place) has no \(isChoice ? "case" : "field") \(name.quoted)",
       remedy: Suggestion.remedy(for: name, among: names.filter { $0 != name }) ?? choices)
   }
 
-  private var unknownName: Diagnostic? {
+  private var unknownName: WitanError? {
     json.members.first { !names.isEmpty && !names.contains($0.key) }.map { unexpected($0.key) }
   }
 
@@ -92,7 +92,7 @@ private final class ValueDecoder: Decoder, SingleValueDecodingContainer {
     for name in json.members.map(\.key) {
       guard let part = parts[name] else { throw unexpected(name) }
       guard seen.insert(name).inserted else {
-        throw Diagnostic("\(place) has \(name.quoted) twice", remedy: "give it once")
+        throw WitanError("\(place) has \(name.quoted) twice", remedy: "give it once")
       }
       try part.expectAllRead()
     }
@@ -108,7 +108,7 @@ private final class ValueDecoder: Decoder, SingleValueDecodingContainer {
     guard let value else {
       // A misspelt field is the likelier cause.
       throw unknownName
-        ?? Diagnostic(
+        ?? WitanError(
           "\((path + [name]).joined(separator: ".").quoted) is missing", remedy: "add it")
     }
     let part = parts[name] ?? ValueDecoder(value, at: path + [name], in: whole)

@@ -38,7 +38,7 @@ package struct RowQuery<Part> {
     let needed = parts.count + (prefix ?? start ?? end == nil ? 0 : 1)
     guard isOneRow ? needed == types.count : needed <= types.count else {
       let names = types.isEmpty ? "no part" : types.map { "\($0)" }.listed(by: "and")
-      throw Diagnostic(
+      throw WitanError(
         "the key of \((index ?? table.name).quoted) consists of \(names)",
         remedy: "give \(isOneRow ? "" : "at most ")one value for each part")
     }
@@ -63,7 +63,7 @@ package struct RowQuery<Part> {
       guard [String.self, [UInt8].self, Data.self].contains(where: { $0 == type }),
         start ?? end == nil
       else {
-        throw Diagnostic(
+        throw WitanError(
           "a prefix needs a string or bytes, and no other bound",
           remedy: "give only the bounds from and below")
       }
@@ -84,7 +84,7 @@ extension TableLayout {
         names.isEmpty
         ? "list the tables in the application's settings"
         : "give \(names.map(\.quotedIfNeeded).listed(by: "or"))"
-      throw Diagnostic(
+      throw WitanError(
         name.map { "there is no table \($0.quoted)" } ?? "the name of a table is missing",
         remedy: Suggestion.remedy(for: name ?? "", among: names) ?? choices)
     }
@@ -98,7 +98,7 @@ extension TableLayout {
     guard let name else { return (prefix, keyType == Done.self ? [] : keyParts(of: keyType)) }
     guard let index = indexes.first(where: { $0.name == name }) else {
       let names = indexes.map(\.name.quotedIfNeeded)
-      throw Diagnostic(
+      throw WitanError(
         "\(self.name.quoted) has no index \(name.quoted)",
         remedy: names.isEmpty ? "leave out the index" : "give \(names.listed(by: "or"))")
     }

@@ -2,7 +2,7 @@ import WitanText
 
 /// A decoder that answers with samples, and records what a type asks for.
 final class SchemaProbe: Decoder, SingleValueDecodingContainer {
-  private struct NoSample: Error {}
+  private struct NoSampleError: Error {}
 
   private enum Form {
     case single(JSON)
@@ -65,7 +65,7 @@ final class SchemaProbe: Decoder, SingleValueDecodingContainer {
 
   private func sample<Value: Decodable>(_ type: Value.Type) throws -> Value {
     form = .single(builder.schema(of: type))
-    guard let sample = builder.sample(of: type, attempt: attempt) else { throw NoSample() }
+    guard let sample = builder.sample(of: type, attempt: attempt) else { throw NoSampleError() }
     return sample
   }
 

@@ -13,14 +13,14 @@ public struct Address: Hashable, Sendable, CustomStringConvertible {
   }
 
   /// Throws if the text isn't an address.
-  public init(_ text: String) throws(Diagnostic) {
+  public init(_ text: String) throws(WitanError) {
     let colon = text.lastIndex(of: ":")
     let port = colon.flatMap { UInt16(text[text.index(after: $0)...]) }
     var host = colon.map { String(text[..<$0]) } ?? ""
     if host.hasPrefix("["), host.hasSuffix("]") { host = String(host.dropFirst().dropLast()) }
     let isHost = !host.isEmpty && host.utf8.allSatisfy { $0 > 0x20 && $0 < 0x7F }
     guard let port, isHost, !host.contains(":") || text.hasPrefix("[") else {
-      throw Diagnostic(
+      throw WitanError(
         "\(text.quoted) is not an address", remedy: "give a host and a port, like 127.0.0.1:7000")
     }
     self.init(host: host, port: port)
@@ -30,10 +30,10 @@ public struct Address: Hashable, Sendable, CustomStringConvertible {
 
   /// The form that the system needs. Waits for the name server if the host isn't numeric. If it has
   /// several addresses, successive attempts get one after the other.
-  package func resolved(attempt: Int = 0) throws(ConnectionFailure) -> SocketAddress {
+  package func resolved(attempt: Int = 0) throws(ConnectionError) -> SocketAddress {
     var found = SocketAddress()
     guard let reason = witan_resolve(host, String(port), attempt, &found.raw) else { return found }
-    throw ConnectionFailure("can't resolve \(host): \(String(cString: reason))")
+    throw ConnectionError("can't resolve \(host): \(String(cString: reason))")
   }
 
   /// Whether this stands for all addresses of a machine.
@@ -46,7 +46,7 @@ public struct Address: Hashable, Sendable, CustomStringConvertible {
 extension Address: Canonical {
   public func encode(to writer: inout ByteWriter) { writer.write(bytes: Array(description.utf8)) }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     // The longest host name, a colon and a port.
     let text = String(decoding: try reader.readBytes("address", limit: 259), as: UTF8.self)
     guard let address = try? Address(text), address.description == text else {
@@ -62,7 +62,7 @@ package struct SocketAddress: Sendable {
 
   /// Opens a socket that accepts connections and never blocks. The system chooses the port if this
   /// one is 0.
-  package func listen() throws(ConnectionFailure) -> (socket: Int32, port: UInt16) {
+  package func listen() throws(ConnectionError) -> (socket: Int32, port: UInt16) {
     var port: UInt16 = 0
     let socket = witan_listen(raw, &port)
     guard socket >= 0 else { throw Connections.lastFailure }

@@ -48,7 +48,7 @@ package final class Connections {
     case frame([UInt8])
     /// This many bytes were read, with this many frames or TLS records. The frames follow.
     case read(bytes: Int, pieces: Int)
-    case closed(ConnectionFailure)
+    case closed(ConnectionError)
   }
 
   private let loop: EventLoop
@@ -78,7 +78,7 @@ package final class Connections {
   /// Accepts connections. Returns the port, which the system chooses if the address has port 0.
   package func listen(
     at address: SocketAddress, _ accept: @escaping (Int32, SocketAddress) -> Void
-  ) throws(ConnectionFailure) -> UInt16 {
+  ) throws(ConnectionError) -> UInt16 {
     let (socket, port) = try address.listen()
     listener = socket
     loop.watch(socket, for: .readable) { [unowned self] _ in
@@ -110,7 +110,7 @@ package final class Connections {
   func connect(
     to address: SocketAddress, _ channel: Channel,
     _ handle: @escaping (Connection, Event) -> Void
-  ) throws(ConnectionFailure) -> Connection {
+  ) throws(ConnectionError) -> Connection {
     let socket = witan_connect(address.raw, 0)
     guard socket >= 0 else { throw Self.lastFailure }
     return add(socket, channel, origin: address.origin, handle)
@@ -134,18 +134,18 @@ package final class Connections {
     }
     connection.isWaitingToWrite = true
     connection.handshakeTimer = loop.after(Self.handshakeTime) { [weak self] in
-      self?.close(connection, ConnectionFailure("the handshake took too long"))
+      self?.close(connection, ConnectionError("the handshake took too long"))
     }
     return connection
   }
 
-  static var lastFailure: ConnectionFailure {
-    ConnectionFailure(String(cString: witan_strerror(witan_errno())))
+  static var lastFailure: ConnectionError {
+    ConnectionError(String(cString: witan_strerror(witan_errno())))
   }
 
   // MARK: Closing
 
-  package func close(_ connection: Connection, _ reason: ConnectionFailure) {
+  package func close(_ connection: Connection, _ reason: ConnectionError) {
     guard !connection.isClosed else { return }
     connection.channel.close()
     // The last bytes are sent if there is room for them.
@@ -154,7 +154,7 @@ package final class Connections {
     discard(connection, reason)
   }
 
-  private func discard(_ connection: Connection, _ reason: ConnectionFailure) {
+  private func discard(_ connection: Connection, _ reason: ConnectionError) {
     guard !connection.isClosed else { return }
     connection.isClosed = true
     loop.cancel(connection.handshakeTimer)
@@ -174,7 +174,7 @@ package final class Connections {
     }
     listener = nil
     for number in all.keys.sorted() {
-      if let connection = all[number] { close(connection, ConnectionFailure("this side stops")) }
+      if let connection = all[number] { close(connection, ConnectionError("this side stops")) }
     }
   }
 
@@ -188,7 +188,7 @@ package final class Connections {
           return
         }
         let reason =
-          count == 0 ? ConnectionFailure("the other side closed it") : Self.lastFailure
+          count == 0 ? ConnectionError("the other side closed it") : Self.lastFailure
         return discard(connection, reason)
       }
       let wasOpen = connection.channel.isOpen

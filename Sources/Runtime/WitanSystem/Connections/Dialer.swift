@@ -14,15 +14,15 @@ final class Dialer {
   /// towards its limit of new connections.
   private static let longestPauseIfRefused: Micros = .seconds(10)
   private static let checkInterval: Micros = .seconds(1)
-  private static let needless = ConnectionFailure("it isn't needed")
+  private static let needless = ConnectionError("it isn't needed")
 
   private let loop: EventLoop
   private let connections: Connections
   private let addresses: () -> [Address]
   private var attempts = 0
-  private let makeChannel: () throws(ConnectionFailure) -> Channel
+  private let makeChannel: () throws(ConnectionError) -> Channel
   private let handle: (Connection, Connections.Event) -> Void
-  private let report: (Address, ConnectionFailure) -> Void
+  private let report: (Address, ConnectionError) -> Void
   /// The indices of the addresses whose failure was reported since the replica last sent a frame.
   private var reported: Set<Int> = []
   private var pause = firstPause
@@ -41,9 +41,9 @@ final class Dialer {
   init(
     _ connections: Connections, on loop: EventLoop, after delay: Micros = 0,
     to addresses: @escaping () -> [Address],
-    _ makeChannel: @escaping () throws(ConnectionFailure) -> Channel,
+    _ makeChannel: @escaping () throws(ConnectionError) -> Channel,
     _ handle: @escaping (Connection, Connections.Event) -> Void,
-    unreachable report: @escaping (Address, ConnectionFailure) -> Void
+    unreachable report: @escaping (Address, ConnectionError) -> Void
   ) {
     self.connections = connections
     self.loop = loop
@@ -85,7 +85,7 @@ final class Dialer {
     let (round, index) = attempts.quotientAndRemainder(dividingBy: candidates.count)
     let address = candidates[index]
     attempts += 1
-    let resolve = { @Sendable () throws(ConnectionFailure) in try address.resolved(attempt: round) }
+    let resolve = { @Sendable () throws(ConnectionError) in try address.resolved(attempt: round) }
     guard !address.isNumeric else { return connect(Result(catching: resolve), address, index) }
     // A name server may take seconds to answer.
     let loop = loop
@@ -98,7 +98,7 @@ final class Dialer {
   }
 
   private func connect(
-    _ resolved: Result<SocketAddress, ConnectionFailure>, _ address: Address, _ index: Int
+    _ resolved: Result<SocketAddress, ConnectionError>, _ address: Address, _ index: Int
   ) {
     guard !isStopped else { return }
     do {
@@ -129,7 +129,7 @@ final class Dialer {
     }
   }
 
-  private func record(_ failure: ConnectionFailure, at address: Address, _ index: Int) {
+  private func record(_ failure: ConnectionError, at address: Address, _ index: Int) {
     guard !isStopped, pause >= Self.longestPause, reported.insert(index).inserted else { return }
     report(address, failure)
   }

@@ -33,9 +33,9 @@ package final class EventLoop: @unchecked Sendable {
   /// Called at the end of each iteration.
   package var iterationEnded: () -> Void = {}
 
-  package init() throws(Diagnostic) {
+  package init() throws(WitanError) {
     guard let poller = witan_poller_create() else {
-      throw Diagnostic.environment(
+      throw WitanError.environment(
         "can't wait for connections: \(String(cString: witan_strerror(witan_errno())))",
         remedy: "raise the number of open files with ulimit -n")
     }

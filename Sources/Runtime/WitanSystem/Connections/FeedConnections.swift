@@ -77,24 +77,24 @@ package final class FeedConnections {
   package func closeFormerFollowers() {
     for (id, connection) in accepted where connection.channel.peer.flatMap(owner) != id {
       accepted[id] = nil
-      connections.close(connection, ConnectionFailure("it is no longer a follower"))
+      connections.close(connection, ConnectionError("it is no longer a follower"))
     }
   }
 
   /// Handles an event of a connection that a follower has opened.
   package func handle(_ connection: Connection, _ event: Connections.Event) {
     guard let id = connection.channel.peer.flatMap(owner) else {
-      return connections.close(connection, ConnectionFailure("its key isn't a follower's"))
+      return connections.close(connection, ConnectionError("its key isn't a follower's"))
     }
     switch event {
     case .opened:
       guard accepted[id] != nil || accepted.count < Self.followerLimit else {
         return connections.close(
-          connection, ConnectionFailure("this node feeds too many followers"))
+          connection, ConnectionError("this node feeds too many followers"))
       }
       connection.channel.queueLimit = ConnectionPurpose.feed.queueLimit
       guard let earlier = accepted.updateValue(connection, forKey: id) else { return }
-      connections.close(earlier, ConnectionFailure("there is another connection"))
+      connections.close(earlier, ConnectionError("there is another connection"))
     case .frame(let frame):
       if Feed.direction(of: frame) == .toSource {
         deliver?(.frame(frame, from: .replica(id)))
@@ -111,7 +111,7 @@ package final class FeedConnections {
 
   private func limit(_ connection: Connection, owing debt: Micros) {
     guard debt < .seconds(1) else {
-      return connections.close(connection, ConnectionFailure("it sends too many frames"))
+      return connections.close(connection, ConnectionError("it sends too many frames"))
     }
     if debt > 0 { connections.pause(connection, for: debt) }
   }
@@ -121,7 +121,7 @@ package final class FeedConnections {
   private func dialer(for id: ReplicaID, at address: Address) -> Dialer {
     Dialer(connections, on: loop) {
       [address]
-    } _: { [unowned self] () throws(ConnectionFailure) in
+    } _: { [unowned self] () throws(ConnectionError) in
       let role = Channel.Role.client(.feed, server: PublicKey()) { _ in true }
       return try Channel(context, role, queueLimit: ConnectionPurpose.feed.queueLimit) {
         [unowned self] _ in

@@ -23,13 +23,13 @@ struct FrameReader {
   var bytes: Int { buffer.count }
 
   /// The next complete frame, or nil.
-  mutating func next() throws(ConnectionFailure) -> [UInt8]? {
+  mutating func next() throws(ConnectionError) -> [UInt8]? {
     while buffer.count - start >= 4 {
       let length = buffer.withUnsafeBytes {
         Int(UInt32(littleEndian: $0.loadUnaligned(fromByteOffset: start, as: UInt32.self)))
       }
       guard length <= limit else {
-        throw ConnectionFailure("a frame of \(length) bytes exceeds the limit of \(limit)")
+        throw ConnectionError("a frame of \(length) bytes exceeds the limit of \(limit)")
       }
       let end = start + 4 + length
       if length > keptLength {

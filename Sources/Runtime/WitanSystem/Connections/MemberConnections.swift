@@ -151,7 +151,7 @@ package final class MemberConnections {
     for (route, connection) in open {
       let owner = connection.channel.peer.flatMap { admitted.owner(of: $0) }
       if route.rank != .regular || owner?.id != route.replica || owner?.standing != .current {
-        connections.close(connection, ConnectionFailure("the members' keys have changed"))
+        connections.close(connection, ConnectionError("the members' keys have changed"))
       }
     }
     keys = admitted
@@ -171,7 +171,7 @@ package final class MemberConnections {
     let present = Set(keys.members.map(\.id))
     // Closed while the keys are those that gave them their routes.
     for (route, connection) in open where !present.contains(route.replica) {
-      connections.close(connection, ConnectionFailure("it is no longer a member"))
+      connections.close(connection, ConnectionError("it is no longer a member"))
     }
     keys.dismissFormerMembers()
     stopDiallingOthers()
@@ -251,7 +251,7 @@ package final class MemberConnections {
     return Dialer(connections, on: loop, after: isPreferred(over: id) ? 0 : Dialer.firstPause) {
       [unowned self] in
       addresses(of: id)
-    } _: { [unowned self] () throws(ConnectionFailure) in
+    } _: { [unowned self] () throws(ConnectionError) in
       let role = Channel.Role.client(purpose, server: keys.key(of: id) ?? PublicKey()) { [keys] in
         purpose == .client || keys.owner(of: $0, dialled: id) != nil
       }
@@ -282,7 +282,7 @@ package final class MemberConnections {
     guard let key = connection.channel.peer,
       let (id, standing) = keys.owner(of: key, dialled: dialled)
     else {
-      return connections.close(connection, ConnectionFailure("its key is no longer a member's"))
+      return connections.close(connection, ConnectionError("its key is no longer a member's"))
     }
     var route = Route(replica: id, purpose: purpose)
     if standing != .current { route.rank = dialled == nil ? .acceptedFallback : .dialledFallback }
@@ -306,7 +306,7 @@ package final class MemberConnections {
       let debt = allowances[route, default: Self.allowance].charge(pieces, at: SystemClock.uptime)
       // A member that reconnects isn't paused, and its debt grows.
       guard debt < .seconds(1) else {
-        return connections.close(connection, ConnectionFailure("it sends too many frames"))
+        return connections.close(connection, ConnectionError("it sends too many frames"))
       }
       if debt > 0 { connections.pause(connection, for: debt) }
     case .closed(let reason):
@@ -321,7 +321,7 @@ package final class MemberConnections {
     }
   }
 
-  private func makeUpForLoss(of replica: ReplicaID, _ reason: ConnectionFailure) {
+  private func makeUpForLoss(of replica: ReplicaID, _ reason: ConnectionError) {
     // The other connections have probably vanished too, but are too idle to notice it.
     for purpose in purposes where reason == .replaced && !purpose.isPrimary {
       if let other = open[Route(replica: replica, purpose: purpose)] {
@@ -340,7 +340,7 @@ package final class MemberConnections {
 
   private func opened(_ connection: Connection, on route: Route) {
     record(connection.origin, of: route.replica)
-    let duplicate = ConnectionFailure("there is another connection")
+    let duplicate = ConnectionError("there is another connection")
     let earlier = open[route]
     let own = dialers[route]?.connection
     let isPreferred = isPreferred(over: route.replica)
@@ -363,7 +363,7 @@ package final class MemberConnections {
   }
 
   private func openedFallback(_ connection: Connection, on route: Route) {
-    let failure = ConnectionFailure("its key isn't the member's latest known one")
+    let failure = ConnectionError("its key isn't the member's latest known one")
     guard open[Route(replica: route.replica, purpose: route.purpose)] == nil else {
       return connections.close(connection, failure)
     }

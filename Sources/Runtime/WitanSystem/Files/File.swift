@@ -31,8 +31,8 @@ package final class File: @unchecked Sendable {
   ) -> any Error {
     let text = "can't \(step) \(path.quotedPath): \(String(cString: witan_strerror(code)))"
     // A full disk is waited for, but a failed sync is never repeated.
-    if code == WITAN_ENOSPC || code == WITAN_EDQUOT, step != "sync" { return DiskFull(text) }
-    return Diagnostic.environment(text, remedy: "check the disk and its permissions")
+    if code == WITAN_ENOSPC || code == WITAN_EDQUOT, step != "sync" { return DiskFullError(text) }
+    return WitanError.environment(text, remedy: "check the disk and its permissions")
   }
 
   package func write(_ bytes: [UInt8], at offset: Int) throws {

@@ -8,7 +8,7 @@ package enum TextFile {
     if let text = String(validating: try readBytes(path, limit: limit), as: UTF8.self) {
       return text
     }
-    throw Diagnostic("it isn't UTF-8 text", remedy: "give a text file", in: path)
+    throw WitanError("it isn't UTF-8 text", remedy: "give a text file", in: path)
   }
 
   package static func readBytes(_ path: String, limit: Int) throws -> [UInt8] {
@@ -26,7 +26,7 @@ package enum TextFile {
         throw failure("read", path)
       }
       guard bytes.count <= limit else {
-        throw Diagnostic(
+        throw WitanError(
           "it is larger than \(Human.bytes(limit))", remedy: "give a smaller file", in: path)
       }
     }
@@ -85,7 +85,7 @@ package enum TextFile {
     var code = bytes.withUnsafeBytes { Descriptor.write($0, to: file) }
     if code == nil, isSynced, witan_fsync(file) != 0 { code = witan_errno() }
     if witan_close(file) != 0 { code = code ?? witan_errno() }
-    if let code { throw Diagnostic(path, cannot: "write", code: code) }
+    if let code { throw WitanError(path, cannot: "write", code: code) }
   }
 
   /// Creates a folder unless it exists, and checks that it is writable.
@@ -100,7 +100,7 @@ package enum TextFile {
   package static func makeFolder(below parent: String) throws -> String {
     var template = Array("\(parent)/witan-XXXXXX".utf8CString)
     guard witan_mkdtemp(&template) != nil else {
-      throw Diagnostic.environment(
+      throw WitanError.environment(
         "can't create a folder in \(parent)", remedy: "check its permissions")
     }
     return String(decoding: template.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self)
@@ -127,7 +127,7 @@ package enum TextFile {
     return named.exists && (named.device, named.inode) == (own.device, own.inode)
   }
 
-  private static func failure(_ verb: String, _ path: String) -> Diagnostic {
-    Diagnostic(path, cannot: verb, code: witan_errno())
+  private static func failure(_ verb: String, _ path: String) -> WitanError {
+    WitanError(path, cannot: verb, code: witan_errno())
   }
 }

@@ -11,7 +11,7 @@ extension KeyFile {
     return summed + "checksum \(SHA256.hash(Array(summed.utf8)))\n"
   }
 
-  static func parse(_ bytes: [UInt8], at path: String) throws(Failure) -> Ed25519.SecretKey {
+  static func parse(_ bytes: [UInt8], at path: String) throws(KeyFileError) -> Ed25519.SecretKey {
     // Check the version before the length, which may differ between versions.
     guard bytes.starts(with: "witan-key ".utf8) else { throw .notAKey(path: path) }
     guard bytes.starts(with: "\(header)\n".utf8) else { throw .otherVersion(path: path) }
@@ -35,8 +35,8 @@ extension KeyFile {
   /// The 64 hexadecimal digits after a name. Lines are counted from 1.
   private static func value(
     _ name: String, in lines: [ArraySlice<UInt8>], line: Int, at path: String
-  ) throws(Failure) -> String {
-    let wrong = Failure.wrongLine(path: path, line: line, name: name)
+  ) throws(KeyFileError) -> String {
+    let wrong = KeyFileError.wrongLine(path: path, line: line, name: name)
     guard lines.indices.contains(line - 1) else { throw wrong }
     let prefix = Array("\(name) ".utf8)
     let text = lines[line - 1]

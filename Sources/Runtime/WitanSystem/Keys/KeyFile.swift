@@ -18,14 +18,14 @@ public enum KeyFile {
   ///
   /// Existing files are never overwritten, not even through a symbolic link: a lost key is a lost
   /// replica.
-  public static func write(_ secret: Ed25519.SecretKey, to path: String) throws(Failure) {
+  public static func write(_ secret: Ed25519.SecretKey, to path: String) throws(KeyFileError) {
     let file = witan_open(
       path, WITAN_O_WRONLY | WITAN_O_CREAT | WITAN_O_EXCL | WITAN_O_NOFOLLOW, 0o600)
     guard file >= 0 else {
       throw witan_errno() == WITAN_EEXIST
         ? .exists(path: path) : .system("create", path: path, code: witan_errno())
     }
-    do throws(Failure) {
+    do throws(KeyFileError) {
       // The umask restricts the mode given to `open`, but not this one.
       guard witan_fchmod(file, 0o600) == 0 else {
         throw .system("protect", path: path, code: witan_errno())
@@ -44,7 +44,7 @@ public enum KeyFile {
 
   /// Reads a key. Refuses a file that other users can access, except that its group may read it:
   /// Kubernetes mounts secrets in that way.
-  public static func read(from path: String) throws(Failure) -> Ed25519.SecretKey {
+  public static func read(from path: String) throws(KeyFileError) -> Ed25519.SecretKey {
     // Non-blocking, so that pipes and devices are refused instead of waited for.
     let file = witan_open(path, WITAN_O_RDONLY | WITAN_O_NONBLOCK, 0)
     guard file >= 0 else { throw .system("open", path: path, code: witan_errno()) }
@@ -60,7 +60,8 @@ public enum KeyFile {
     return try parse(bytes, at: path)
   }
 
-  private static func write(_ bytes: [UInt8], to file: Int32, at path: String) throws(Failure) {
+  private static func write(_ bytes: [UInt8], to file: Int32, at path: String) throws(KeyFileError)
+  {
     let written = transfer(bytes.count) { offset in
       bytes[offset...].withUnsafeBytes { witan_write(file, $0.baseAddress, $0.count) }
     }
@@ -70,7 +71,7 @@ public enum KeyFile {
   }
 
   /// The first 4 KiB, which is more than a valid file has.
-  private static func contents(of file: Int32, at path: String) throws(Failure) -> [UInt8] {
+  private static func contents(of file: Int32, at path: String) throws(KeyFileError) -> [UInt8] {
     var bytes = [UInt8](repeating: 0, count: 4096)
     let count = transfer(bytes.count) { offset in
       bytes[offset...].withUnsafeMutableBytes { witan_read(file, $0.baseAddress, $0.count) }
@@ -80,7 +81,7 @@ public enum KeyFile {
   }
 
   /// A new file survives a power failure only if its folder is synced as well.
-  private static func syncFolder(of path: String) throws(Failure) {
+  private static func syncFolder(of path: String) throws(KeyFileError) {
     let folder: String
     switch path.utf8.lastIndex(of: UInt8(ascii: "/")) {
     case nil: folder = "."
@@ -94,4 +95,4 @@ public enum KeyFile {
   }
 }
 
-extension KeyFile.Failure: DescribedError {}
+extension KeyFile.KeyFileError: DescribedError {}

@@ -3,7 +3,7 @@ import WitanText
 
 extension Ed25519.SecretKey {
   /// A random key, or an error for an operator.
-  package static func generate() throws(Diagnostic) -> Ed25519.SecretKey {
+  package static func generate() throws(WitanError) -> Ed25519.SecretKey {
     if let key = random() { return key }
     throw .environment("the system provides no random numbers", remedy: "check /dev/urandom")
   }

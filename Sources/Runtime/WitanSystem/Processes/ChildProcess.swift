@@ -22,7 +22,7 @@ package final class ChildProcess {
       executable ?? String(cString: witan_executable()), words.joined(separator: "\0"), words.count,
       environment?.joined(separator: "\0"), environment?.count ?? 0, -1, log, output)
     guard id > 0 else {
-      throw Diagnostic.environment(
+      throw WitanError.environment(
         "can't start a process: \(String(cString: witan_strerror(witan_errno())))",
         remedy: "end other programs")
     }

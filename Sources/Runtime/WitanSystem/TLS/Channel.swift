@@ -56,10 +56,10 @@ package final class Channel {
   package init(
     _ context: TLSContext, _ role: Role, queueLimit: Int,
     frameLimit: @escaping (ConnectionPurpose) -> Int
-  ) throws(ConnectionFailure) {
+  ) throws(ConnectionError) {
     guard let session = SSL_new(context.pointer), let input = BIO_new(BIO_s_mem()),
       let outgoing = BIO_new(BIO_s_mem())
-    else { throw ConnectionFailure("OpenSSL has no memory for a session") }
+    else { throw ConnectionError("OpenSSL has no memory for a session") }
     self.context = context
     self.session = session
     self.input = input
@@ -86,7 +86,7 @@ package final class Channel {
   deinit { SSL_free(session) }
 
   /// Handles received bytes, and returns the frames that are complete.
-  package func receive(_ bytes: UnsafeRawBufferPointer) throws(ConnectionFailure) -> [[UInt8]] {
+  package func receive(_ bytes: UnsafeRawBufferPointer) throws(ConnectionError) -> [[UInt8]] {
     ERR_clear_error()
     records = 0
     credit += bytes.count
@@ -97,7 +97,7 @@ package final class Channel {
       let result = SSL_do_handshake(session)
       guard result == 1 else {
         try check(result)
-        guard handshakeBytes > 0 else { throw ConnectionFailure("its handshake is too long") }
+        guard handshakeBytes > 0 else { throw ConnectionError("its handshake is too long") }
         return []
       }
       isOpen = true
@@ -115,7 +115,7 @@ package final class Channel {
       }
       while let frame = try reader.next() { frames.append(frame) }
     } while result > 0
-    guard credit >= 0 else { throw ConnectionFailure("it updates its TLS keys too often") }
+    guard credit >= 0 else { throw ConnectionError("it updates its TLS keys too often") }
     try check(result)
     if bytes.count > Self.keptBuffer, let fresh = replacement(for: input) {
       SSL_set0_rbio(session, fresh)
@@ -131,13 +131,13 @@ package final class Channel {
   }
 
   /// Throws unless the session only waits for more bytes.
-  private func check(_ result: Int32) throws(ConnectionFailure) {
+  private func check(_ result: Int32) throws(ConnectionError) {
     switch SSL_get_error(session, result) {
     case SSL_ERROR_WANT_READ, SSL_ERROR_WANT_WRITE: return
-    case SSL_ERROR_ZERO_RETURN: throw ConnectionFailure("the other side ended it")
+    case SSL_ERROR_ZERO_RETURN: throw ConnectionError("the other side ended it")
     case _ where TLSContext.lastReason == SSL_R_TLSV1_ALERT_NO_APPLICATION_PROTOCOL:
       throw .otherNetwork
-    default: throw ConnectionFailure("TLS failed: \(TLSContext.lastError)")
+    default: throw ConnectionError("TLS failed: \(TLSContext.lastError)")
     }
   }
 

@@ -34,7 +34,7 @@ package enum ConnectionPurpose: String, CaseIterable, Sendable {
 }
 
 /// The reason why a connection ended.
-package struct ConnectionFailure: Error, Hashable, Sendable, CustomStringConvertible {
+package struct ConnectionError: Error, Hashable, Sendable, CustomStringConvertible {
   /// The other side has refused the name of the protocol, which contains the network's digest.
   package static let otherNetwork = Self("it belongs to a network with another genesis")
   /// The connection has vanished without a reset, as when a NAT restarts.

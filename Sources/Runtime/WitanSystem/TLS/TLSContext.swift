@@ -14,7 +14,7 @@ package final class TLSContext: @unchecked Sendable {
 
   /// Clients need no secret key. A member proves its identity with the key that signs its votes:
   /// what TLS signs starts with 64 spaces, and so can't pass for a vote.
-  package init(chain: Digest, secret: Ed25519.SecretKey?) throws(Diagnostic) {
+  package init(chain: Digest, secret: Ed25519.SecretKey?) throws(WitanError) {
     // Otherwise OpenSSL frees its tables when the process exits, while other threads still use
     // them.
     OPENSSL_init_ssl(UInt64(OPENSSL_INIT_NO_ATEXIT), nil)
@@ -51,7 +51,7 @@ package final class TLSContext: @unchecked Sendable {
 
   deinit { SSL_CTX_free(pointer) }
 
-  private func use(_ secret: Ed25519.SecretKey) throws(Diagnostic) {
+  private func use(_ secret: Ed25519.SecretKey) throws(WitanError) {
     let key = EVP_PKEY_new_raw_private_key(EVP_PKEY_ED25519, nil, secret.seed, 32)
     let certificate = X509_new()
     defer {
@@ -71,7 +71,7 @@ package final class TLSContext: @unchecked Sendable {
     else { throw Self.failure("a certificate") }
   }
 
-  private static func failure(_ thing: String) -> Diagnostic {
+  private static func failure(_ thing: String) -> WitanError {
     .environment(
       "OpenSSL can't create \(thing): \(lastError)", remedy: "check the installed libssl3")
   }

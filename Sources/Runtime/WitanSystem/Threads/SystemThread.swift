@@ -19,7 +19,7 @@ package struct SystemThread: Sendable {
   /// 15 bytes.
   package init(
     named name: String? = nil, stackBytes: Int = 16 << 20, _ body: @escaping @Sendable () -> Void
-  ) throws(Diagnostic) {
+  ) throws(WitanError) {
     var thread: UInt = 0
     let context = Unmanaged.passRetained(
       Body {
@@ -34,7 +34,7 @@ package struct SystemThread: Sendable {
       }, context.toOpaque())
     guard code == 0 else {
       context.release()
-      throw Diagnostic.environment(
+      throw WitanError.environment(
         "can't start a thread: \(String(cString: witan_strerror(code)))",
         remedy: "end other programs, or raise the limit with ulimit -u")
     }

@@ -12,7 +12,7 @@ package final class WorkerPool: Sendable {
   private let threads: [SystemThread]
 
   package init(named name: String? = nil, threads count: Int, stackBytes: Int = 16 << 20)
-    throws(Diagnostic)
+    throws(WitanError)
   {
     let state = ConditionLock(State())
     var threads: [SystemThread] = []

@@ -26,25 +26,25 @@ package struct ScenarioSpace: Hashable, Sendable {
   package init(
     _ profile: Profile = .default, replicas: Int? = nil, faulty: Int? = nil,
     loss: ClosedRange<Double>? = nil
-  ) throws(Diagnostic) {
+  ) throws(WitanError) {
     if profile.choosesClusters && (replicas != nil || faulty != nil || loss != nil)
       || profile.exceedsFaultBound && faulty != nil
     {
-      throw Diagnostic(
+      throw WitanError(
         "the profile \(profile.rawValue) chooses its clusters itself",
         remedy: "leave out the profile or the constraints")
     }
     let most = replicas ?? 100
     guard (4...100).contains(most) else {
-      throw Diagnostic("scenarios can't be drawn for \(most) replicas", remedy: "give 4 to 100")
+      throw WitanError("scenarios can't be drawn for \(most) replicas", remedy: "give 4 to 100")
     }
     if let faulty, !(0...(most - 1) / 3).contains(faulty) {
-      throw Diagnostic(
+      throw WitanError(
         "\(most) replicas can't tolerate \(faulty) faulty ones",
         remedy: "give 0 to \((most - 1) / 3), or use the profile canary to exceed the fault bound")
     }
     if let loss, !(loss.lowerBound >= 0 && loss.upperBound <= 0.5) {
-      throw Diagnostic("the loss is out of range", remedy: "give probabilities from 0 to 0.5")
+      throw WitanError("the loss is out of range", remedy: "give probabilities from 0 to 0.5")
     }
     self.profile = profile
     self.replicas = replicas

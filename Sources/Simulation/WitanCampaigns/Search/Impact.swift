@@ -27,7 +27,7 @@ package struct Impact: Checker {
   /// Something that a correct machine did. `isCorrect` is about the member that it concerns.
   private enum Step: Hashable {
     case sent(StatementKind?)
-    case rejected(Rejection, isCorrect: Bool)
+    case rejected(MessageError, isCorrect: Bool)
     case suspected(String, isCorrect: Bool)
   }
 

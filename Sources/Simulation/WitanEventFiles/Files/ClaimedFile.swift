@@ -9,7 +9,7 @@ final class ClaimedFile {
   let descriptor: Int32
 
   /// Creates a file. An existing one is replaced if `check` doesn't throw; its readers keep it.
-  init(_ path: String, replacingIf check: () throws(Diagnostic) -> Void) throws(Diagnostic) {
+  init(_ path: String, replacingIf check: () throws(WitanError) -> Void) throws(WitanError) {
     self.path = path
     var (descriptor, size) = try Self.claim(path)
     if size > 0 {
@@ -19,7 +19,7 @@ final class ClaimedFile {
       let target = witan_realpath(path)
       defer { witan_free(target) }
       guard let target, witan_unlink(target) == 0 else {
-        throw Diagnostic(path, cannot: "replace", code: witan_errno())
+        throw WitanError(path, cannot: "replace", code: witan_errno())
       }
       (descriptor, size) = try Self.claim(path)
     }
@@ -32,17 +32,17 @@ final class ClaimedFile {
   }
 
   /// Devices and pipes aren't locked.
-  private static func claim(_ path: String) throws(Diagnostic) -> (descriptor: Int32, size: Int) {
+  private static func claim(_ path: String) throws(WitanError) -> (descriptor: Int32, size: Int) {
     let isFile = witan_stat(path).isRegular || !witan_exists(path)
     let descriptor = witan_open(
       path, (isFile ? WITAN_O_RDWR : WITAN_O_WRONLY) | WITAN_O_CREAT, 0o666)
-    guard descriptor >= 0 else { throw Diagnostic(path, cannot: "create", code: witan_errno()) }
+    guard descriptor >= 0 else { throw WitanError(path, cannot: "create", code: witan_errno()) }
     guard isFile else { return (descriptor, 0) }
     // Another writer may have replaced the file before it was locked.
     guard Descriptor.claim(descriptor), witan_fstat(descriptor).inode == witan_stat(path).inode
     else {
       witan_close(descriptor)
-      throw Diagnostic(busy: path)
+      throw WitanError(busy: path)
     }
     return (descriptor, witan_fstat(descriptor).size)
   }

@@ -19,14 +19,14 @@ public final class EventReader {
   /// The number of events examined at a time: few at first, in case the caller needs no more.
   private var stride: Int64 = 256
   /// The error after which nothing more can be read.
-  private var damage: Diagnostic?
+  private var damage: WitanError?
   /// The time of the last event that was returned.
   private var time: Micros = 0
 
   /// Opens a file for the events that match any of the filters.
   public init(
     path: String, matching filters: [EventFilter] = [EventFilter()]
-  ) throws(Diagnostic) {
+  ) throws(WitanError) {
     self.path = path
     self.filters = filters
     table = try EventTable(path)
@@ -36,11 +36,11 @@ public final class EventReader {
   }
 
   /// The next batch; empty at the end. To follow a file that grows, call it again later.
-  public func next() throws(Diagnostic) -> [Event] {
+  public func next() throws(WitanError) -> [Event] {
     let events = try nextBatch()
     for event in events {
       guard event.time >= time else {
-        throw Diagnostic(
+        throw WitanError(
           path,
           problem: "its events aren't in order: one at \(time) comes before one at \(event.time)",
           remedy: "sort them by their time")
@@ -52,15 +52,15 @@ public final class EventReader {
 
   /// The same for a file that is being written. While its writer has it locked, there are no events
   /// yet.
-  package func nextUnlessBusy() throws(Diagnostic) -> [Event] {
+  package func nextUnlessBusy() throws(WitanError) -> [Event] {
     do { return try next() } catch {
       guard table.wasBusy, error.cause == .environment else { throw error }
       return []
     }
   }
 
-  private func nextBatch() throws(Diagnostic) -> [Event] {
-    do throws(Diagnostic) {
+  private func nextBatch() throws(WitanError) -> [Event] {
+    do throws(WitanError) {
       while try hasMore() {
         let events: [EventTable.Row]
         (events, latest) = try table.events(after: latest, count: stride, matching: filters)
@@ -75,7 +75,7 @@ public final class EventReader {
   }
 
   /// Whether there are unread events that may match.
-  private func hasMore() throws(Diagnostic) -> Bool {
+  private func hasMore() throws(WitanError) -> Bool {
     guard damage == nil, let next = try table.time(after: latest) else { return false }
     return next <= end
   }
@@ -94,7 +94,7 @@ public final class EventReader {
     let name = path.quotedPath
     let known = Human.count(latest)
     if let damage { return "\(name) is damaged after \(known) events: \(damage.problem)" }
-    do throws(Diagnostic) {
+    do throws(WitanError) {
       let count = try table.lastID()
       guard let ended = try table.ended() else {
         return
@@ -109,7 +109,7 @@ public final class EventReader {
 extension EventLog {
   /// Reads all events of a `.sqlite` file. If some are missing, `shortfall`
   /// says so.
-  public init(contentsOf path: String) throws(Diagnostic) {
+  public init(contentsOf path: String) throws(WitanError) {
     self.init()
     let reader = try EventReader(path: path)
     while case let events = try reader.next(), !events.isEmpty { append(contentsOf: events) }

@@ -14,23 +14,23 @@ final class EventTextWriter: EventTarget {
     pending = Array((lines.header ?? "").utf8)
   }
 
-  func write(_ events: ArraySlice<Event>) throws(Diagnostic) {
+  func write(_ events: ArraySlice<Event>) throws(WitanError) {
     pending += lines.text(of: events).utf8
     if pending.count >= 1 << 16 { try flush() }
   }
 
-  func flush() throws(Diagnostic) {
+  func flush() throws(WitanError) {
     // Writes whole lines only, so that an interrupted run leaves no partial event.
     let code = pending.withUnsafeBytes { Descriptor.write($0, to: file.descriptor) }
     pending.removeAll(keepingCapacity: true)
-    if let code { throw Diagnostic(file.path, cannot: "write", code: code) }
+    if let code { throw WitanError(file.path, cannot: "write", code: code) }
   }
 
-  func finish() throws(Diagnostic) {
+  func finish() throws(WitanError) {
     try flush()
     // Network file systems report failed writes when any copy of a descriptor is closed.
     guard witan_close(witan_dup(file.descriptor)) == 0 else {
-      throw Diagnostic(file.path, cannot: "close", code: witan_errno())
+      throw WitanError(file.path, cannot: "close", code: witan_errno())
     }
   }
 }

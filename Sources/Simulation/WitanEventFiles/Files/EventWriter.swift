@@ -13,7 +13,7 @@ import WitanText
 public final class EventWriter {
   public private(set) var count = 0
   /// The first error. Nothing is written after it.
-  public private(set) var failure: Diagnostic?
+  public private(set) var failure: WitanError?
   private let path: String
   private let catalogue: EventCatalogue
   /// Nil after the end.
@@ -26,11 +26,11 @@ public final class EventWriter {
   public init(
     path: String, of catalogue: EventCatalogue = .replicas, as format: EventFormat? = nil,
     command: String? = nil
-  ) throws(Diagnostic) {
+  ) throws(WitanError) {
     self.path = path
     self.catalogue = catalogue
     let format = if let format { format } else { try EventFormat(of: path) }
-    let file = try ClaimedFile(path) { () throws(Diagnostic) in try Self.check(path) }
+    let file = try ClaimedFile(path) { () throws(WitanError) in try Self.check(path) }
     target =
       switch format {
       case .sqlite: try EventTableWriter(file, of: catalogue, command: command)
@@ -39,11 +39,11 @@ public final class EventWriter {
   }
 
   /// Refuses to overwrite a file that isn't a log of events.
-  private static func check(_ path: String) throws(Diagnostic) {
+  private static func check(_ path: String) throws(WitanError) {
     guard try !EventSchema.isFormat(of: path) else { return }
     let start = try SQLite.peek(at: path, count: 100)
     guard EventLines.isStart(String(decoding: start, as: UTF8.self)) else {
-      throw Diagnostic(
+      throw WitanError(
         path, problem: "it isn't a file of events", remedy: "give another name")
     }
   }
@@ -51,15 +51,15 @@ public final class EventWriter {
   /// Appends events in the order of time.
   public func write(_ events: ArraySlice<Event>) {
     guard failure == nil else { return }
-    do throws(Diagnostic) {
+    do throws(WitanError) {
       for event in events {
         guard event.time >= latest else {
-          throw Diagnostic(
+          throw WitanError(
             path, problem: "an event at \(event.time) came after one at \(latest)",
             remedy: "sort events before they are written")
         }
         guard catalogue.contains(event.kind) else {
-          throw Diagnostic(
+          throw WitanError(
             path, problem: "the writer's catalogue lacks the kind \(event.kind.rawValue)",
             remedy: "give the writer the catalogue of the study that made the events")
         }
@@ -73,11 +73,11 @@ public final class EventWriter {
   /// Writes buffered events, so that processes that follow the file see them.
   public func flush() {
     guard failure == nil else { return }
-    do throws(Diagnostic) { try target?.flush() } catch { failure = error }
+    do throws(WitanError) { try target?.flush() } catch { failure = error }
   }
 
   /// Writes buffered events and closes the file. Throws if an event couldn't be written.
-  public func finish() throws(Diagnostic) {
+  public func finish() throws(WitanError) {
     if let failure { throw failure }
     defer { target = nil }
     try target?.finish()
@@ -85,7 +85,7 @@ public final class EventWriter {
 }
 
 protocol EventTarget: AnyObject {
-  func write(_ events: ArraySlice<Event>) throws(Diagnostic)
-  func flush() throws(Diagnostic)
-  func finish() throws(Diagnostic)
+  func write(_ events: ArraySlice<Event>) throws(WitanError)
+  func flush() throws(WitanError)
+  func finish() throws(WitanError)
 }

@@ -10,7 +10,7 @@ enum EventSchema {
   static let version: Int64 = 3
 
   static func prepare(_ database: SQLite, for catalogue: EventCatalogue, command: String?)
-    throws(Diagnostic)
+    throws(WitanError)
   {
     try database.run("PRAGMA page_size = 8192")
     try database.run("PRAGMA auto_vacuum = NONE")
@@ -58,10 +58,10 @@ enum EventSchema {
   }
 
   /// Columns: `id, time_us, kind, slot, actor, subject, value, detail, extra, fields`.
-  static func event(_ row: SQLite.Row, of database: SQLite) throws(Diagnostic) -> Event {
+  static func event(_ row: SQLite.Row, of database: SQLite) throws(WitanError) -> Event {
     func number<Number: FixedWidthInteger>(
       _ column: Int32, or nothing: Number
-    ) throws(Diagnostic) -> Number {
+    ) throws(WitanError) -> Number {
       if row.isEmpty(column) { return nothing }
       if let value = row.whole(column).flatMap(Number.init(exactly:)) { return value }
       let name = ["slot", "actor", "subject", "value", "detail", "extra"][Int(column) - 3]
@@ -92,7 +92,7 @@ enum EventSchema {
   }
 
   /// Whether a file begins as a database of events does.
-  static func isFormat(of path: String) throws(Diagnostic) -> Bool {
+  static func isFormat(of path: String) throws(WitanError) -> Bool {
     let bytes = try SQLite.peek(at: path, count: 72)
     return bytes.starts(with: "SQLite format 3\0".utf8)
       && bytes[68..<72].reduce(0) { $0 << 8 | Int($1) } == Int(applicationID)

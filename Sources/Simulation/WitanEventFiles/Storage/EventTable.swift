@@ -15,9 +15,9 @@ package final class EventTable {
   /// Whether the last error came from waiting too long for the writer.
   var wasBusy: Bool { database.wasBusy }
 
-  package init(_ path: String) throws(Diagnostic) {
+  package init(_ path: String) throws(WitanError) {
     guard try EventSchema.isFormat(of: path) else {
-      throw Diagnostic(
+      throw WitanError(
         path, problem: "it isn't a database of events",
         remedy: "give a .sqlite file that witan wrote with --events")
     }
@@ -38,17 +38,17 @@ package final class EventTable {
   /// The integer that a statement returns, if any.
   private func number(
     _ statement: StaticString, _ value: Int64? = nil
-  ) throws(Diagnostic) -> Int64? {
+  ) throws(WitanError) -> Int64? {
     var number: Int64?
     try database.run(statement, value.map { [.integer($0)] } ?? []) { number = $0.whole(0) }
     return number
   }
 
   /// The number of the last event; zero if there is none.
-  package func lastID() throws(Diagnostic) -> Int64 { try number("SELECT max(id) FROM log") ?? 0 }
+  package func lastID() throws(WitanError) -> Int64 { try number("SELECT max(id) FROM log") ?? 0 }
 
   /// The number of events when the recording ended; nil if it hasn't.
-  func ended() throws(Diagnostic) -> Int64? { try number("SELECT ended FROM recording") }
+  func ended() throws(WitanError) -> Int64? { try number("SELECT ended FROM recording") }
 
   /// The command that produces the same events again, if it was recorded.
   var command: String? {
@@ -58,14 +58,14 @@ package final class EventTable {
   }
 
   /// The time of the first event after an event.
-  func time(after id: Int64) throws(Diagnostic) -> Micros? {
+  func time(after id: Int64) throws(WitanError) -> Micros? {
     try number("SELECT time_us FROM log WHERE id > ?1 ORDER BY id LIMIT 1", id).map {
       Micros(UInt64(bitPattern: $0))
     }
   }
 
   /// The number of the last event at or before a time; zero if there is none.
-  package func lastID(at time: Micros) throws(Diagnostic) -> Int64 {
+  package func lastID(at time: Micros) throws(WitanError) -> Int64 {
     var low = Int64(0)
     var high = try lastID()
     while low < high {
@@ -85,7 +85,7 @@ extension EventTable {
   /// was examined: where the file is damaged, the last readable one.
   package func events(
     after id: Int64, count: Int64, matching filters: [EventFilter]
-  ) throws(Diagnostic) -> (events: [Row], last: Int64) {
+  ) throws(WitanError) -> (events: [Row], last: Int64) {
     var end = Int64.max
     var receiver = Int64?.none
     var isBounded = false
@@ -112,7 +112,7 @@ extension EventTable {
     }
     var events = [Row]()
     var last = id
-    do throws(Diagnostic) {
+    do throws(WitanError) {
       while let row = try rows.next() {
         let event = try EventSchema.event(row, of: database)
         last = row.integer(0)
@@ -128,7 +128,7 @@ extension EventTable {
   /// The events in a range that match any of the filters.
   package func events(
     in range: ClosedRange<Int64>, matching filters: [EventFilter]
-  ) throws(Diagnostic) -> [Row] {
+  ) throws(WitanError) -> [Row] {
     try events(after: range.lowerBound - 1, count: Int64(range.count), matching: filters).events
       .filter { $0.id <= range.upperBound }
   }
@@ -136,7 +136,7 @@ extension EventTable {
   /// The events in a range that match a filter, looked up by kind. Messages aren't in that index.
   package func indexedEvents(
     in range: ClosedRange<Int64>, matching filter: EventFilter, limit: Int = .max
-  ) throws(Diagnostic) -> [Row] {
+  ) throws(WitanError) -> [Row] {
     var events: [Row] = []
     for kind in filter.kinds.members {
       let rows = try database.statement(
@@ -160,7 +160,7 @@ extension EventTable {
   }
 
   /// The last matching event up to an event.
-  package func last(_ filter: EventFilter, upTo id: Int64) throws(Diagnostic) -> Row? {
+  package func last(_ filter: EventFilter, upTo id: Int64) throws(WitanError) -> Row? {
     guard id > 0 else { return nil }
     return try indexedEvents(in: 1...id, matching: filter, limit: 1).last
   }

@@ -15,7 +15,7 @@ final class EventTableWriter: EventTarget {
 
   private static let batch = 1 << 16
 
-  init(_ file: ClaimedFile, of catalogue: EventCatalogue, command: String?) throws(Diagnostic) {
+  init(_ file: ClaimedFile, of catalogue: EventCatalogue, command: String?) throws(WitanError) {
     self.file = file
     for ending in ["-wal", "-shm", "-journal"] { witan_unlink(file.path + ending) }
     database = try SQLite(path: file.path, isReadOnly: false)
@@ -23,7 +23,7 @@ final class EventTableWriter: EventTarget {
     try EventSchema.prepare(database, for: catalogue, command: command)
   }
 
-  func write(_ events: ArraySlice<Event>) throws(Diagnostic) {
+  func write(_ events: ArraySlice<Event>) throws(WitanError) {
     pending += events
     guard pending.count >= nextBatch else { return }
     try flush()
@@ -31,19 +31,19 @@ final class EventTableWriter: EventTarget {
   }
 
   /// A reader that is busy delays the batch, but not the run.
-  func flush() throws(Diagnostic) {
-    do throws(Diagnostic) {
+  func flush() throws(WitanError) {
+    do throws(WitanError) {
       try database.run("PRAGMA busy_timeout = 100")
       try commit(isLast: false)
     } catch { if !database.wasBusy { throw error } }
   }
 
-  func finish() throws(Diagnostic) {
+  func finish() throws(WitanError) {
     try database.run("PRAGMA busy_timeout = 600000")
     try commit(isLast: true)
   }
 
-  private func commit(isLast: Bool) throws(Diagnostic) {
+  private func commit(isLast: Bool) throws(WitanError) {
     try database.run("BEGIN EXCLUSIVE")
     let insert = try database.statement(
       "INSERT INTO log VALUES (NULL, ?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9)")

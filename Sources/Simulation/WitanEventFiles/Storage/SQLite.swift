@@ -19,7 +19,7 @@ package final class SQLite: @unchecked Sendable {
   /// The time that a connection waits for a lock.
   private static let busyMillis: Int32 = 5_000
 
-  package init(path: String, isReadOnly: Bool) throws(Diagnostic) {
+  package init(path: String, isReadOnly: Bool) throws(WitanError) {
     self.path = path
     let mode = isReadOnly ? SQLITE_OPEN_READONLY : SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE
     let code = sqlite3_open_v2(path, &handle, mode | SQLITE_OPEN_NOMUTEX, nil)
@@ -33,7 +33,7 @@ package final class SQLite: @unchecked Sendable {
     sqlite3_close_v2(handle)
   }
 
-  fileprivate func failure(_ code: Int32) -> Diagnostic {
+  fileprivate func failure(_ code: Int32) -> WitanError {
     wasBusy = code == SQLITE_BUSY
     let text = handle.flatMap(sqlite3_errmsg).map { String(cString: $0) } ?? "out of memory"
     switch code & 0xff {
@@ -41,23 +41,23 @@ package final class SQLite: @unchecked Sendable {
     // SQL errors mean that tables are missing or have other columns.
     case SQLITE_MISMATCH, SQLITE_ERROR: return unreadable(text)
     default:
-      return Diagnostic(
+      return WitanError(
         path, problem: text, remedy: "see whether there is room, and try again", cause: .environment
       )
     }
   }
 
   /// An error in the content of the database.
-  func unreadable(_ problem: String, cause: Diagnostic.Cause = .input) -> Diagnostic {
+  func unreadable(_ problem: String, cause: WitanError.Cause = .input) -> WitanError {
     let remedy = "read it with the version that wrote it, or record it again"
-    return Diagnostic(path, problem: problem, remedy: remedy, cause: cause)
+    return WitanError(path, problem: problem, remedy: remedy, cause: cause)
   }
 
   /// The first bytes of a file between two commits, whatever the file contains.
   ///
   /// SQLite reads them, because closing another descriptor of the file would release the locks of
   /// all connections in this process.
-  static func peek(at path: String, count: Int) throws(Diagnostic) -> [UInt8] {
+  static func peek(at path: String, count: Int) throws(WitanError) -> [UInt8] {
     var handle: OpaquePointer?
     var file: UnsafeMutablePointer<sqlite3_file>?
     // Also releases the lock.
@@ -65,17 +65,17 @@ package final class SQLite: @unchecked Sendable {
     guard sqlite3_open_v2(path, &handle, SQLITE_OPEN_READONLY, nil) == SQLITE_OK,
       sqlite3_file_control(handle, "main", SQLITE_FCNTL_FILE_POINTER, &file) == SQLITE_OK,
       let methods = file?.pointee.pMethods?.pointee
-    else { throw Diagnostic(path, cannot: "open", code: sqlite3_system_errno(handle)) }
+    else { throw WitanError(path, cannot: "open", code: sqlite3_system_errno(handle)) }
     var waited: Int32 = 0
     while methods.xLock(file, SQLITE_LOCK_SHARED) == SQLITE_BUSY {
-      guard waited < busyMillis else { throw Diagnostic(busy: path) }
+      guard waited < busyMillis else { throw WitanError(busy: path) }
       waited += sqlite3_sleep(5)
     }
     var bytes = [UInt8](repeating: 0, count: count)
     let code = methods.xRead(file, &bytes, Int32(count), 0)
     let isShort = code == SQLITE_IOERR | 2 << 8
     guard code == SQLITE_OK || isShort else {
-      throw Diagnostic(path, cannot: "read", code: witan_errno())
+      throw WitanError(path, cannot: "read", code: witan_errno())
     }
     return bytes
   }
@@ -127,7 +127,7 @@ package final class SQLite: @unchecked Sendable {
       }
     }
 
-    package func bind(text: String?, at index: Int32) throws(Diagnostic) {
+    package func bind(text: String?, at index: Int32) throws(WitanError) {
       guard let text else { return bind(nil, at: index) }
       // SQLite copies the text, which doesn't outlive this call.
       let copies = unsafeBitCast(-1, to: sqlite3_destructor_type.self)
@@ -136,7 +136,7 @@ package final class SQLite: @unchecked Sendable {
     }
 
     /// The next row; nil after the last one.
-    package func next() throws(Diagnostic) -> Row? {
+    package func next() throws(WitanError) -> Row? {
       switch sqlite3_step(handle) {
       case SQLITE_ROW: return Row(statement: handle)
       case SQLITE_DONE: return nil
@@ -150,18 +150,18 @@ package final class SQLite: @unchecked Sendable {
   /// Runs a statement and passes each row to `body`.
   package func run(
     _ text: StaticString, _ values: [Value] = [], _ body: (Row) -> Void = { _ in }
-  ) throws(Diagnostic) {
+  ) throws(WitanError) {
     try run(statement(text), values, body)
   }
 
   /// Runs a statement that contains names from data. The caller puts each in double quotes.
-  package func run(composed text: String, _ values: [Value] = []) throws(Diagnostic) {
+  package func run(composed text: String, _ values: [Value] = []) throws(WitanError) {
     try run(prepare(text), values) { _ in }
   }
 
   private func run(
     _ statement: Statement, _ values: [Value], _ body: (Row) -> Void
-  ) throws(Diagnostic) {
+  ) throws(WitanError) {
     defer {
       statement.reset()
       sqlite3_clear_bindings(statement.handle)
@@ -179,11 +179,11 @@ package final class SQLite: @unchecked Sendable {
   }
 
   /// The text is a literal, and so can't contain input.
-  package func statement(_ text: StaticString) throws(Diagnostic) -> Statement {
+  package func statement(_ text: StaticString) throws(WitanError) -> Statement {
     try prepare(text.description)
   }
 
-  private func prepare(_ text: String) throws(Diagnostic) -> Statement {
+  private func prepare(_ text: String) throws(WitanError) -> Statement {
     if let known = statements[text] { return Statement(handle: known, database: self) }
     var statement: OpaquePointer?
     let code = sqlite3_prepare_v3(

@@ -193,10 +193,10 @@ extension ValueKind where Value == Shard {
   /// `2/4`
   static let shard = ValueKind(
     placeholder: "I/N",
-    parse: { (text) throws(Diagnostic) in
+    parse: { (text) throws(WitanError) in
       let parts = text.split(separator: "/", omittingEmptySubsequences: false).map(String.init)
       guard parts.count == 2 else {
-        throw Diagnostic("is not a shard", remedy: "give its number and their count, like 2/4")
+        throw WitanError("is not a shard", remedy: "give its number and their count, like 2/4")
       }
       let count = try UInt64(parsing: parts[1], in: 1...1_000_000)
       return Shard(index: try UInt64(parsing: parts[0], in: 1...count), count: count)
@@ -208,12 +208,12 @@ extension ValueKind where Value == ClosedRange<Double> {
   /// `0.1`, or `0..0.2`
   static let probabilities = ValueKind(
     placeholder: "P..Q",
-    parse: { (text) throws(Diagnostic) in
+    parse: { (text) throws(WitanError) in
       let ends = text.split(separator: "..", maxSplits: 1, omittingEmptySubsequences: false)
       let low = try ValueKind<Double>.probability.parse(String(ends.first ?? ""))
       let high = try ValueKind<Double>.probability.parse(String(ends.last ?? ""))
       guard low <= high else {
-        throw Diagnostic("is empty", remedy: "give the lower end first, like 0..0.2")
+        throw WitanError("is empty", remedy: "give the lower end first, like 0..0.2")
       }
       return low...high
     },

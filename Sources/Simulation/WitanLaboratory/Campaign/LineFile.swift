@@ -18,8 +18,8 @@ final class LineFile {
     descriptor = witan_open(
       path, (isWritable ? WITAN_O_RDWR | WITAN_O_CREAT : WITAN_O_RDONLY), 0o666)
     sink = DescriptorSink(descriptor, named: path.quotedPath)
-    guard descriptor >= 0 else { throw Diagnostic(path, cannot: "open", code: witan_errno()) }
-    guard !isWritable || Descriptor.claim(descriptor) else { throw Diagnostic(busy: path) }
+    guard descriptor >= 0 else { throw WitanError(path, cannot: "open", code: witan_errno()) }
+    guard !isWritable || Descriptor.claim(descriptor) else { throw WitanError(busy: path) }
   }
 
   deinit {
@@ -42,7 +42,7 @@ final class LineFile {
       guard count != 0 else { break }
       guard count > 0 else {
         if witan_errno() == WITAN_EINTR { continue }
-        throw Diagnostic(path, cannot: "read", code: witan_errno())
+        throw WitanError(path, cannot: "read", code: witan_errno())
       }
       buffer += piece[..<count]
       var start = 0
@@ -50,9 +50,9 @@ final class LineFile {
         number += 1
         guard try take(number, String(decoding: buffer[start..<end], as: UTF8.self)) else {
           // This isn't the result of a crash, and the lines after it may be intact.
-          throw Diagnostic(
+          throw WitanError(
             "the line is damaged", remedy: "correct it, or remove it and all lines after it",
-            at: Diagnostic.Location(file: path, line: number))
+            at: WitanError.Location(file: path, line: number))
         }
         offset += end + 1 - start
         start = end + 1
@@ -66,13 +66,13 @@ final class LineFile {
     }
     guard isWritable else { return }
     guard witan_truncate(descriptor, offset) == 0 else {
-      throw Diagnostic(path, cannot: "write", code: witan_errno())
+      throw WitanError(path, cannot: "write", code: witan_errno())
     }
     if isFirstIncomplete { try append("") }
   }
 
   /// The first failed write, after which nothing is written.
-  var loss: Diagnostic? { sink.failure }
+  var loss: WitanError? { sink.failure }
 
   /// Appends a line, and flushes.
   func append(_ line: String) throws {

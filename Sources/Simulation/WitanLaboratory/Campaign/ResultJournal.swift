@@ -34,7 +34,7 @@ struct ResultJournal<Results: JournalledResults> {
     }
     // Compared as text, because 1.0 is written as 1.
     guard Self.heading(of: old).text == Self.heading(of: results).text else {
-      throw Diagnostic(
+      throw WitanError(
         "it holds another \(Results.command), or another part of this one",
         remedy: "give --out another name", in: path)
     }
@@ -42,7 +42,7 @@ struct ResultJournal<Results: JournalledResults> {
   }
 
   /// The first failed write. The command still reports its results.
-  var loss: Diagnostic? { file.loss }
+  var loss: WitanError? { file.loss }
 
   func append(_ entry: JSON) { try? file.append(entry.text) }
 
@@ -61,12 +61,12 @@ struct ResultJournal<Results: JournalledResults> {
       let part = try read(path)
       let first = parts.first ?? part
       guard part.subject.text == first.subject.text, part.shard.count == first.shard.count else {
-        throw Diagnostic(
+        throw WitanError(
           "it belongs to another \(Results.command) than \(paths[0].quotedPath)",
           remedy: "give the parts of one \(Results.command)", in: path)
       }
       if let other = parts.firstIndex(where: { $0.shard == part.shard }) {
-        throw Diagnostic(
+        throw WitanError(
           "it holds the same part as \(paths[other].quotedPath)", remedy: "give each part once",
           in: path)
       }
@@ -77,7 +77,7 @@ struct ResultJournal<Results: JournalledResults> {
 
   static func read(_ path: String) throws -> Results {
     if let results = try read(LineFile(path, isWritable: false), path) { return results }
-    throw Diagnostic(
+    throw WitanError(
       "it is empty", remedy: "give the results of witan \(Results.command) --out", in: path)
   }
 
@@ -88,10 +88,10 @@ struct ResultJournal<Results: JournalledResults> {
       if number > 1 { return json.flatMap { results?.add(entry: $0) } ?? false }
       results = json.flatMap(Self.results(under:))
       guard results != nil else {
-        throw Diagnostic(
+        throw WitanError(
           "it doesn't contain results of witan \(Results.command)",
           remedy: "give a file that witan \(Results.command) --out wrote, or a new name",
-          at: Diagnostic.Location(file: path, line: 1))
+          at: WitanError.Location(file: path, line: 1))
       }
       return true
     }

@@ -20,20 +20,20 @@ struct SearchRun {
     self.output = output
     pool = TrialPool(executable: output.executable, limit: options.processorTime)
     guard options.cluster == nil || options.replicas == nil else {
-      throw Diagnostic("--scenario determines the replicas", remedy: "remove --replicas")
+      throw WitanError("--scenario determines the replicas", remedy: "remove --replicas")
     }
     arena = Arena(goal)
     arena.replicas = options.replicas
     arena.cluster = try options.cluster.map { try ScenarioRequest.read($0, in: laboratory) }
     guard arena.cluster?.isWithinFaultBound != false else {
-      throw Diagnostic(
+      throw WitanError(
         "the adversaries exceed the fault bound", remedy: "remove some, or all",
         in: options.cluster ?? "")
     }
     var peaceful = arena.cluster
     peaceful?.adversaries = []
     if let flaw = peaceful?.flaw {
-      throw Diagnostic(
+      throw WitanError(
         "a search replaces the adversaries, and \(flaw.problem)", remedy: flaw.remedy,
         in: options.cluster ?? "")
     }
@@ -42,7 +42,7 @@ struct SearchRun {
       arena.cluster?.removeCosts()
     }
     guard arena.hasRoomForFaults else {
-      throw Diagnostic(
+      throw WitanError(
         "the cluster tolerates no faulty member", remedy: "give it at least four replicas",
         in: options.cluster ?? "")
     }

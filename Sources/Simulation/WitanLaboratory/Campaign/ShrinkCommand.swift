@@ -44,13 +44,13 @@ struct ShrinkCommand: Sendable {
       guard let file = options.file else { return .usage }
       let scenario = try ScenarioRequest.read(file, in: laboratory)
       do { _ = try Run(scenario) } catch {
-        throw Diagnostic("the cluster can't start", remedy: "\(error)", in: file)
+        throw WitanError("the cluster can't start", remedy: "\(error)", in: file)
       }
       let pool = TrialPool(executable: output.executable, limit: options.processorTime)
       let trial = try pool.run(scenario, seeking: options.kind ?? scenario.namedViolation)
       guard let verdict = trial.verdict else {
         let isLate = trial.decided < scenario.blocks
-        throw Diagnostic(
+        throw WitanError(
           isLate
             ? "it only decides \(trial.decided) of \(scenario.blocks) blocks in time, but its faults or its limit explain that"
             : "it doesn't fail",
@@ -60,7 +60,7 @@ struct ShrinkCommand: Sendable {
       let kinds = trial.violations.map(\.kind)
       let found = Violation.Kind.allCases.filter { kinds.contains($0) }
       guard found.contains(kind) else {
-        throw Diagnostic(
+        throw WitanError(
           "it has no violation of the kind \(kind.rawValue)",
           remedy: "give --kind \(found.map(\.rawValue).listed(by: "or"))", in: file)
       }
@@ -70,7 +70,7 @@ struct ShrinkCommand: Sendable {
       }
       progress.finish()
       guard let violation else {
-        throw Diagnostic(
+        throw WitanError(
           "it is slow, but its simpler forms end", remedy: "give a longer --processor-time",
           in: file)
       }

@@ -18,7 +18,7 @@ package final class TrialWorker: Sendable {
   // MARK: In the parent
 
   init(executable: String) throws {
-    func failure() -> Diagnostic {
+    func failure() -> WitanError {
       .environment(
         "can't start a worker: \(String(cString: witan_strerror(witan_errno())))",
         remedy: "end other programs, or give fewer --jobs")

@@ -51,10 +51,10 @@ struct TwinsCommand: Sendable {
         replicas: options.replicas, rounds: options.rounds, twins: options.twins)
     else {
       throw options.twins > options.replicas
-        ? Diagnostic(
+        ? WitanError(
           "--twins \(options.twins) is more than the \(options.replicas) replicas",
           remedy: "give --twins \(options.replicas) or less")
-        : Diagnostic(
+        : WitanError(
           "--rounds \(options.rounds) with \(options.replicas) replicas has too many combinations",
           remedy: "give fewer rounds or replicas")
     }

@@ -55,7 +55,7 @@ extension Lab {
       [.init("text", .text, "the scenario; see witan help scenario")],
       returns: ["error": .optional(error)]
     ) { [self] arguments in
-      do throws(Diagnostic) {
+      do throws(WitanError) {
         _ = try Scenario(parsing: arguments.text("text"), in: laboratory.catalogue)
         return ["error": nil]
       } catch {
@@ -126,7 +126,7 @@ extension Lab {
     let ofScenarios = [LabRun.Model.scenario.name, LabRun.Model.shrink.name]
     guard ofScenarios.contains(model) else {
       let names = laboratory.simulators.map(\.name) + ofScenarios
-      throw Diagnostic("\(model.quoted) isn't a model", remedy: "give \(names.listed(by: "or"))")
+      throw WitanError("\(model.quoted) isn't a model", remedy: "give \(names.listed(by: "or"))")
     }
     return try plan(
       scenario: arguments.text("text"), shrinks: model == LabRun.Model.shrink.name, in: folder)

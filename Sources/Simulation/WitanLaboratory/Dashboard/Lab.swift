@@ -45,9 +45,9 @@ package final class Lab: Sendable {
 
   var runs: [LabRun] { state.withLock { $0.runs.map(\.run) } }
 
-  package func run(_ id: Int) throws(Diagnostic) -> LabRun {
+  package func run(_ id: Int) throws(WitanError) -> LabRun {
     guard let run = runs.first(where: { $0.id == id }) else {
-      throw Diagnostic("there is no run \(id)", remedy: "start it again")
+      throw WitanError("there is no run \(id)", remedy: "start it again")
     }
     return run
   }
@@ -62,7 +62,7 @@ package final class Lab: Sendable {
     for run in old where run.id > 1 || !run.plan.arguments.isEmpty { delete(run) }
     return try state.withLock { state in
       guard state.runs.count(where: { $0.run.state.phase == .running }) < Self.limit.running else {
-        throw Diagnostic.environment(
+        throw WitanError.environment(
           "\(Self.limit.running) runs are in progress", remedy: "wait for one, or cancel it")
       }
       let temporary = witan_getenv("TMPDIR").map { String(cString: $0) } ?? "/tmp"
@@ -93,8 +93,8 @@ package final class Lab: Sendable {
       } else if let bytes {
         try TextFile.write(bytes, to: file)
       }
-      do throws(Diagnostic) { _ = try EventReader(path: file).next() } catch {
-        throw Diagnostic(error.problem, remedy: error.remedy, in: title)
+      do throws(WitanError) { _ = try EventReader(path: file).next() } catch {
+        throw WitanError(error.problem, remedy: error.remedy, in: title)
       }
       return (LabRun.Plan(model: .file, title: title), file)
     }
@@ -105,7 +105,7 @@ package final class Lab: Sendable {
     let events = EventLines(.csv, of: laboratory.study.events).events(inRows: rows.dropFirst())
       .compactMap(\.self)
     guard !events.isEmpty, events.count == rows.count - 1 else {
-      throw Diagnostic(
+      throw WitanError(
         "it isn't a table of events", remedy: "give a file that Witan wrote", in: title)
     }
     let writer = try EventWriter(path: file, of: laboratory.study.events)

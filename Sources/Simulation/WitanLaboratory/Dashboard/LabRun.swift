@@ -129,11 +129,11 @@ package final class LabRun: Sendable {
     }
   }
 
-  private func checkSize(of process: ChildProcess) throws(Diagnostic) {
+  private func checkSize(of process: ChildProcess) throws(WitanError) {
     guard max(witan_stat(events).size, witan_resident_bytes(process.id)) > Self.byteLimit else {
       return
     }
-    throw Diagnostic(
+    throw WitanError(
       "the run needs more than \(Human.bytes(Self.byteLimit))",
       remedy: "make it smaller, or run its command in a terminal")
   }
@@ -142,14 +142,14 @@ package final class LabRun: Sendable {
   private func finish(_ process: ChildProcess) throws {
     guard let result = try? JSON(parsing: TextFile.read("\(folder)/result", limit: 1 << 24)) else {
       let log = try TextFile.read("\(folder)/log", limit: 1 << 20).replacing("\(folder)/", with: "")
-      throw Failure(
+      throw RunError(
         description: log.split(separator: "\n").last { !$0.hasPrefix("try ") }.map(String.init)
           ?? "witan ended with code \(process.exitCode ?? 0)")
     }
     shared.withLock { $0.result = result }
   }
 
-  private struct Failure: Error, CustomStringConvertible { let description: String }
+  private struct RunError: Error, CustomStringConvertible { let description: String }
 
   /// Works on a copy, so that requests needn't wait. Only this thread changes the state.
   private func add(_ batch: [Event]) {

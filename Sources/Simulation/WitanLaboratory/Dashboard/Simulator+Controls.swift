@@ -22,7 +22,7 @@ extension Simulator {
     var arguments = command
     for (key, value) in settings.members.map({ ($0.key, $0.value.string ?? $0.value.text) }) {
       guard let parameter = offered.first(where: { $0.syntax.name == key }) else {
-        throw Diagnostic("\(key.quoted) isn't a setting of \(name)", remedy: "leave it out")
+        throw WitanError("\(key.quoted) isn't a setting of \(name)", remedy: "leave it out")
       }
       let isList = parameter.syntax.role == .repeatableOption
       for text in isList ? value.split(separator: " ").map(String.init) : [value] {

@@ -78,19 +78,19 @@ extension EventsOptions {
   }
 
   /// Refuses contradictory options.
-  package func check() throws(Diagnostic) {
+  package func check() throws(WitanError) {
     if let start, let end, end < start {
-      throw Diagnostic("--until \(end) is before --from \(start)", remedy: "give a later time")
+      throw WitanError("--until \(end) is before --from \(start)", remedy: "give a later time")
     }
     if comparison != nil || epoch != nil, validator == nil {
-      throw Diagnostic(
+      throw WitanError(
         comparison == nil
           ? "--epoch selects an epoch of a validator's summary"
           : "--against compares two validators' attestations",
         remedy: "add --validator N")
     }
     if format == .sqlite, out == nil {
-      throw Diagnostic("a database can't be printed", remedy: "give --out FILE.sqlite")
+      throw WitanError("a database can't be printed", remedy: "give --out FILE.sqlite")
     }
   }
 }
@@ -99,15 +99,15 @@ extension ValueKind where Value == ClosedRange<UInt32> {
   /// A slot or a range of slots.
   fileprivate static let slots = ValueKind(
     placeholder: "N",
-    parse: { (text) throws(Diagnostic) in
+    parse: { (text) throws(WitanError) in
       let ends = text.split(separator: "..", omittingEmptySubsequences: false).map(String.init)
       let all = UInt32(0)...(Event.noSlot - 1)
       guard ends.count <= 2, let first = ends.first, let last = ends.last else {
-        throw Diagnostic("isn't a slot", remedy: "give one like 5, or 5..9")
+        throw WitanError("isn't a slot", remedy: "give one like 5, or 5..9")
       }
       let (low, high) = (try UInt32(parsing: first, in: all), try UInt32(parsing: last, in: all))
       guard low <= high else {
-        throw Diagnostic("ends before it begins", remedy: "give \(high)..\(low)")
+        throw WitanError("ends before it begins", remedy: "give \(high)..\(low)")
       }
       return low...high
     },
@@ -118,7 +118,7 @@ extension ValueKind where Value == EventKind {
   fileprivate static func kind(in catalogue: EventCatalogue) -> ValueKind {
     ValueKind(
       placeholder: "KIND", candidates: .words(catalogue.names.map { Candidate($0) }),
-      parse: { (text) throws(Diagnostic) in try catalogue.kind(named: text) },
+      parse: { (text) throws(WitanError) in try catalogue.kind(named: text) },
       format: { catalogue[$0].name })
   }
 }
@@ -126,7 +126,7 @@ extension ValueKind where Value == EventKind {
 extension ValueKind where Value == NodeID {
   fileprivate static let comparison = ValueKind(
     placeholder: "V|all",
-    parse: { (text) throws(Diagnostic) in
+    parse: { (text) throws(WitanError) in
       text == "all" ? .noNode : NodeID(Int(try UInt32(parsing: text, in: 0...UInt32.max - 1)))
     },
     format: { $0 == .noNode ? "all" : "\($0)" })

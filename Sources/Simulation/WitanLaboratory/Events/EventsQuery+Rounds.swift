@@ -20,7 +20,7 @@ extension EventsQuery {
       if event.slot == slot, EventKinds.stagesOfBlock.contains(event.kind) { steps.append(event) }
     }
     if let slot, steps.isEmpty {
-      throw Diagnostic("it has no block \(slot)", remedy: "leave out --slot to list all", in: file)
+      throw WitanError("it has no block \(slot)", remedy: "leave out --slot to list all", in: file)
     }
     var window = LineWindow(options, output)
     let rounds = monitor.rounds.filter { _ in window.admit() }

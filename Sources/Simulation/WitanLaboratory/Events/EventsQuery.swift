@@ -21,7 +21,7 @@ package struct EventsQuery {
   /// Prints the state of one node of the study.
   package func printView() throws {
     guard try !Self.isOfReplicas(file) else {
-      throw Diagnostic(
+      throw WitanError(
         "events don't contain the state of replicas",
         remedy: "run the scenario again, with witan replay SCENARIO --at 1s", in: file)
     }

@@ -83,7 +83,7 @@ package enum ExperimentCommand {
         try file.check(part.results, in: folder)
         let isFirst = whole.results.figures.isEmpty || part.results.figures.isEmpty
         guard isFirst || whole.results.measuresTheSame(as: part.results) else {
-          throw Diagnostic(
+          throw WitanError(
             "its figures are those of another version of witan",
             remedy: "run all parts with one version", in: folder)
         }

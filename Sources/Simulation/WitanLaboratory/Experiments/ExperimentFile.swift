@@ -21,8 +21,8 @@ struct ExperimentFile {
   init(_ path: String, in laboratory: Laboratory) throws {
     let text = try TextFile.read(path, limit: Self.limit)
     let (content, offsets): (JSON, [[String]: Int])
-    do throws(JSON.Malformed) { (content, offsets) = try JSON.located(parsing: text) } catch {
-      throw Diagnostic(
+    do throws(JSON.SyntaxError) { (content, offsets) = try JSON.located(parsing: text) } catch {
+      throw WitanError(
         "it isn't valid JSON", remedy: "write \(error.expected) here",
         at: Self.position(in: path, text, at: error.offset))
     }
@@ -37,19 +37,19 @@ struct ExperimentFile {
   private init(
     _ content: JSON, from path: String, _ text: String, _ offsets: [[String]: Int],
     _ laboratory: Laboratory
-  ) throws(Diagnostic) {
+  ) throws(WitanError) {
     self.content = content
     self.path = path
     self.text = text
     self.offsets = offsets
-    do throws(Diagnostic) {
+    do throws(WitanError) {
       let simulators = laboratory.study.simulators + [ClusterSimulator(laboratory: laboratory)]
       let experiment = try Experiment(content, defaultSubject: simulators[0].name) { option in
         simulators.contains { $0.takesWhole(option) }
       }
       guard let simulator = simulators.first(where: { $0.name == experiment.subject }) else {
         let names = simulators.map(\.name).joined(separator: ", ")
-        throw Diagnostic(
+        throw WitanError(
           ["subject"], "is \(experiment.subject.quoted), and not one of \(names)",
           remedy: "give one of them")
       }
@@ -61,7 +61,7 @@ struct ExperimentFile {
   }
 
   /// Throws if results can't be those of this experiment.
-  func check(_ results: ExperimentResults, in folder: String) throws(Diagnostic) {
+  func check(_ results: ExperimentResults, in folder: String) throws(WitanError) {
     let areValid = results.numbers.allSatisfy { run, numbers in
       let counts = results.counts[run] ?? []
       return experiment.contains(run) && !numbers.isEmpty
@@ -70,7 +70,7 @@ struct ExperimentFile {
         && counts.joined().allSatisfy { max($0.magnitude, $1.magnitude) < Self.largestNumber }
     }
     guard areValid else {
-      throw Diagnostic(
+      throw WitanError(
         "it contains invalid runs", remedy: "run the experiment again with another folder",
         in: folder)
     }
@@ -81,12 +81,12 @@ struct ExperimentFile {
     let settings = experiment.settings(of: run)
     do {
       return try simulator.task(for: run, of: experiment)
-    } catch let error as Diagnostic where !error.subject.isEmpty {
+    } catch let error as WitanError where !error.subject.isEmpty {
       throw self.error(error)
-    } catch let error as Diagnostic where error.location == nil {
+    } catch let error as WitanError where error.location == nil {
       // The settings are valid but don't go together. The last one varies fastest.
       throw self.error(
-        Diagnostic(
+        WitanError(
           settings.last?.path ?? [], "isn't possible: \(error.problem)", remedy: error.remedy))
     }
   }
@@ -98,25 +98,25 @@ struct ExperimentFile {
   }
 
   /// An error with its place in the file.
-  func error(_ fault: Diagnostic) -> Diagnostic { Self.error(fault, in: path, text, offsets) }
+  func error(_ fault: WitanError) -> WitanError { Self.error(fault, in: path, text, offsets) }
 
   private static func error(
-    _ fault: Diagnostic, in path: String, _ text: String, _ offsets: [[String]: Int]
-  ) -> Diagnostic {
+    _ fault: WitanError, in path: String, _ text: String, _ offsets: [[String]: Int]
+  ) -> WitanError {
     let subject = fault.subject.isEmpty ? "it" : fault.subject.joined(separator: ".").quotedIfNeeded
     // A missing value is reported at the object that lacks it.
     let known = (0...fault.subject.count).reversed().lazy
       .compactMap { offsets[Array(fault.subject.prefix($0))] }.first
-    return Diagnostic(
+    return WitanError(
       "\(subject) \(fault.problem)", remedy: fault.remedy,
-      at: known.map { position(in: path, text, at: $0) } ?? Diagnostic.Location(file: path))
+      at: known.map { position(in: path, text, at: $0) } ?? WitanError.Location(file: path))
   }
 
   private static func position(
     in path: String, _ text: String, at offset: Int
-  ) -> Diagnostic.Location {
+  ) -> WitanError.Location {
     let before = String(decoding: text.utf8.prefix(offset), as: UTF8.self)
     let lines = before.split(separator: "\n", omittingEmptySubsequences: false)
-    return Diagnostic.Location(file: path, line: lines.count, column: (lines.last?.count ?? 0) + 1)
+    return WitanError.Location(file: path, line: lines.count, column: (lines.last?.count ?? 0) + 1)
   }
 }

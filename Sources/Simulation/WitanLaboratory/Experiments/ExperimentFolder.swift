@@ -32,7 +32,7 @@ struct ExperimentFolder {
     let found = Part.allCases.filter { has($0) && !($0 == .experiment && isOwn) }
     // Removing only the journal is the way to repeat all runs.
     guard let part = found.first, !isOwn || found != [.table, .database, .page] else { return }
-    throw Diagnostic(
+    throw WitanError(
       "it exists, and isn't a result of this experiment",
       remedy: "remove it, or give --out another folder", in: file(part))
   }
@@ -54,12 +54,12 @@ struct ExperimentFolder {
     try TextFile.write(tables.csv, to: file(.table))
     let database = file(.database)
     witan_unlink(database)
-    do throws(Diagnostic) {
+    do throws(WitanError) {
       try tables.write(to: try SQLite(path: database, isReadOnly: false))
     } catch {
-      throw Diagnostic.environment(
+      throw WitanError.environment(
         "can't write it: \(error.problem)", remedy: "check the disk",
-        at: Diagnostic.Location(file: database))
+        at: WitanError.Location(file: database))
     }
     try TextFile.write(report.file.page(of: report.summary), to: file(.page))
   }
@@ -67,7 +67,7 @@ struct ExperimentFolder {
   /// Writes merged results as a journal.
   func writeJournal(_ record: ExperimentRecord) throws {
     guard !has(.journal) else {
-      throw Diagnostic(
+      throw WitanError(
         "it already contains results", remedy: "give --out a new folder", in: journal)
     }
     let results = record.results

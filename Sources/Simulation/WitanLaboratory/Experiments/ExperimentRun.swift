@@ -77,12 +77,12 @@ struct ExperimentRun {
   }
 
   /// Results of another version of witan may have other figures.
-  private func check(_ outcome: RunFigures, fits results: ExperimentResults) throws(Diagnostic) {
+  private func check(_ outcome: RunFigures, fits results: ExperimentResults) throws(WitanError) {
     guard !results.figures.isEmpty else { return }
     guard results.figures.measureTheSame(as: outcome.values.map(\.figure)),
       results.distributions.measureTheSame(as: outcome.distributions.map(\.figure))
     else {
-      throw Diagnostic(
+      throw WitanError(
         "its figures are those of another version of witan", remedy: "give --out another folder",
         in: options.folder ?? "")
     }
@@ -94,7 +94,7 @@ struct ExperimentRun {
     for (index, name) in experiment.figures.enumerated() where !keys.contains(name) {
       let guess = Suggestion.remedy(for: name, among: keys)
       throw file.error(
-        Diagnostic(
+        WitanError(
           ["figures", "\(index)"], "is \(name.quoted), which isn't a figure",
           remedy: guess ?? "give one of \(keys.joined(separator: ", "))"))
     }

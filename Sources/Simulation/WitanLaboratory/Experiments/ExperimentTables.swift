@@ -72,7 +72,7 @@ struct ExperimentTables {
   }
 
   /// Writes the runs to an empty database.
-  func write(to database: SQLite) throws(Diagnostic) {
+  func write(to database: SQLite) throws(WitanError) {
     let names = columns.map(\.doubleQuoted).joined(separator: ", ")
     let marks = columns.map { _ in "?" }.joined(separator: ", ")
     try database.run("BEGIN")
@@ -93,7 +93,7 @@ struct ExperimentTables {
     try database.run("COMMIT")
   }
 
-  private func writeCounts(of run: Experiment.Run, to database: SQLite) throws(Diagnostic) {
+  private func writeCounts(of run: Experiment.Run, to database: SQLite) throws(WitanError) {
     let results = summary.results
     let variant = summary.experiment.arms[run.arm].name
     for (figure, counts) in zip(results.distributions, results.counts[run] ?? []) {

@@ -37,7 +37,7 @@ package enum ReportCommand {
     ) { options, output in
       let source = options.source ?? ""
       guard let path = options.page else {
-        throw Diagnostic("--out is missing", remedy: "give --out FILE.html")
+        throw WitanError("--out is missing", remedy: "give --out FILE.html")
       }
       let html =
         TextFile.isFolder(source)

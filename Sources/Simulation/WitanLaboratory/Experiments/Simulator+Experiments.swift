@@ -20,7 +20,7 @@ extension Simulator {
 
   func task(for run: Experiment.Run, of experiment: Experiment) throws -> () throws -> RunFigures {
     guard experiment.slashing.isEmpty || hasSlashingModels else {
-      throw Diagnostic(["slashing"], "doesn't go with the subject \(name)", remedy: "leave it out")
+      throw WitanError(["slashing"], "doesn't go with the subject \(name)", remedy: "leave it out")
     }
     var options = initial
     try apply(experiment.settings(of: run), to: &options)
@@ -29,23 +29,23 @@ extension Simulator {
 
   private func apply(
     _ settings: [Experiment.Setting], to options: inout Options
-  ) throws(Diagnostic) {
+  ) throws(WitanError) {
     // These options write files, or the experiment sets them itself.
     let refused = ["seed", "events", "trace", "save-scenario"]
     let known = parameters.filter { !refused.contains($0.syntax.name) }
     for setting in settings {
       guard let parameter = known.first(where: { $0.syntax.name == setting.name }) else {
         let guess = Suggestion.remedy(for: setting.name, among: known.map(\.syntax.name))
-        throw Diagnostic(
+        throw WitanError(
           setting.path, "isn't a setting",
           remedy: guess ?? "see witan \(command.joined(separator: " ")) --help for the options")
       }
       let isRepeatable = parameter.syntax.role == .repeatableOption
       for text in isRepeatable ? setting.values : [setting.values.joined(separator: ",")] {
-        do throws(Diagnostic) {
+        do throws(WitanError) {
           try parameter.apply(&options, text)
         } catch {
-          throw Diagnostic(
+          throw WitanError(
             setting.path, "sets \(setting.name) to \(text.quoted), which \(error.problem)",
             remedy: error.remedy)
         }

@@ -27,7 +27,7 @@ extension Report {
     case .prepared(_, let digest, _): .init(digest: digest.hex)
     case .decided(let certificate, _): .init(digest: certificate.digest.hex)
     case .suspected(_, _, let reason): .init(detail: "\(reason)")
-    case .brokenInvariant(let fault): .init(detail: fault)
+    case .brokenInvariant(let invariant): .init(detail: invariant)
     case .split(let split): .init(detail: "\(split)")
     case .outdated(let lack): .init(detail: "\(lack)")
     case .failedMigration(let reason), .failedAlarm(let reason): .init(detail: reason)
@@ -82,7 +82,7 @@ extension Message {
   }
 }
 
-extension Result<CallOutcome, ClientFailure> {
+extension Result<CallOutcome, ClientError> {
   fileprivate var words: String? {
     switch self {
     case .failure(.unanswered(let refusal?)): "no answer: \(refusal)"

@@ -49,13 +49,13 @@ package enum ReplayCommand {
       guard let file = options.file else { return .usage }
       try options.checkSpan()
       if (try? EventFormat(of: file)) != nil {
-        throw Diagnostic(
+        throw WitanError(
           "it contains events", remedy: "give a scenario, or use witan events", in: file)
       }
       let request = try ScenarioRequest(SimulateOptions(file: file), in: laboratory)
       let scenario = request.scenario
       if let replica = options.replica, replica >= scenario.machines {
-        throw Diagnostic(
+        throw WitanError(
           "--replica \(replica): there are only \(scenario.machines) replicas",
           remedy: "give a number from 0 to \(scenario.machines - 1)")
       }
@@ -115,12 +115,12 @@ package enum ReplayCommand {
 }
 
 extension ReplayCommand.Options {
-  fileprivate func checkSpan() throws(Diagnostic) {
+  fileprivate func checkSpan() throws(WitanError) {
     if let end, !follows {
-      throw Diagnostic("--until \(end) needs --follow", remedy: "add --follow")
+      throw WitanError("--until \(end) needs --follow", remedy: "add --follow")
     }
     if let end, let instant, end <= instant {
-      throw Diagnostic(
+      throw WitanError(
         "--until \(end) isn't after --at \(instant)", remedy: "give a later instant")
     }
   }

@@ -25,14 +25,14 @@ struct ScenarioRequest {
     scenario.faults += (options.partitions + options.crashes).map(\.fault)
     if options.faulty != nil || options.adversaries != nil { try assignAdversaries() }
     if let flaw = scenario.flaw {
-      throw Diagnostic("\(subject(of: flaw)): \(flaw.problem)", remedy: flaw.remedy)
+      throw WitanError("\(subject(of: flaw)): \(flaw.problem)", remedy: flaw.remedy)
     }
   }
 
   /// Reads a scenario file.
   static func read(_ path: String, in laboratory: Laboratory) throws -> Scenario {
     let text = try TextFile.read(path, limit: Scenario.textLimit)
-    do throws(Diagnostic) { return try Scenario(parsing: text, in: laboratory.catalogue) } catch {
+    do throws(WitanError) { return try Scenario(parsing: text, in: laboratory.catalogue) } catch {
       var error = error
       error.location?.file = path
       throw error
@@ -43,8 +43,8 @@ struct ScenarioRequest {
   func begin() throws -> Run {
     do {
       return try Run(scenario)
-    } catch let fault as ImpossibleGenesis {
-      throw Diagnostic("the cluster can't start", remedy: fault.description)
+    } catch let fault as GenesisError {
+      throw WitanError("the cluster can't start", remedy: fault.description)
     }
   }
 
@@ -64,7 +64,7 @@ struct ScenarioRequest {
     if case .names(let given) = options.adversaries { names = given }
     let count = options.faulty ?? names.count
     guard count <= scenario.replicas else {
-      throw Diagnostic(
+      throw WitanError(
         "--faulty \(count) is more than the \(scenario.replicas) replicas",
         remedy: "give \(scenario.replicas) or less")
     }
@@ -82,7 +82,7 @@ struct ScenarioRequest {
   // MARK: Errors
 
   /// The option, or the part of the file, that causes a flaw.
-  private func subject(of flaw: Diagnostic) -> String {
+  private func subject(of flaw: WitanError) -> String {
     switch flaw.part {
     case nil:
       let changes = (flaw.subject + ["replicas"]).lazy.compactMap { name in

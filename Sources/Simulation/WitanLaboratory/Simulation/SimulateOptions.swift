@@ -87,7 +87,7 @@ struct SimulateOptions: Sendable {
     syntax.help +=
       "; auto uses Z3 for small runs and the model for large ones, unless a scenario file chooses"
     return Parameter(syntax: syntax, defaultText: { _ in "auto" }) {
-      (options, text) throws(Diagnostic) in
+      (options, text) throws(WitanError) in
       if text != "auto" { try given.apply(&options, text) }
     }
   }

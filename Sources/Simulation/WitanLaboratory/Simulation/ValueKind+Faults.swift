@@ -5,9 +5,9 @@ import WitanText
 extension ValueKind where Value == SimulateOptions.PlannedFault {
   /// `1s..3s:0,1|2,3`, or for one direction `1s..3s:0,1->2,3`.
   static var partition: ValueKind {
-    planned("SPAN:GROUPS") { (text) throws(Diagnostic) in
+    planned("SPAN:GROUPS") { (text) throws(WitanError) in
       guard let colon = text.firstIndex(of: ":") else {
-        throw Diagnostic("has no ':' after its time", remedy: "give it like 1s..3s:0,1|2,3")
+        throw WitanError("has no ':' after its time", remedy: "give it like 1s..3s:0,1|2,3")
       }
       let span = try TimeSpan(lasting: String(text[..<colon]))
       let groups = String(text[text.index(after: colon)...])
@@ -26,9 +26,9 @@ extension ValueKind where Value == SimulateOptions.PlannedFault {
 
   /// `2@1s..4s`
   static var crash: ValueKind {
-    planned("REPLICAS@SPAN") { (text) throws(Diagnostic) in
+    planned("REPLICAS@SPAN") { (text) throws(WitanError) in
       guard let sign = text.firstIndex(of: "@") else {
-        throw Diagnostic("has no time", remedy: "give it like 2@1s..4s")
+        throw WitanError("has no time", remedy: "give it like 2@1s..4s")
       }
       let nodes = try NodeSet(parsing: String(text[..<sign]))
       let span = try TimeSpan(parsing: String(text[text.index(after: sign)...]))
@@ -37,11 +37,11 @@ extension ValueKind where Value == SimulateOptions.PlannedFault {
   }
 
   private static func planned(
-    _ placeholder: String, _ read: @escaping @Sendable (String) throws(Diagnostic) -> Fault
+    _ placeholder: String, _ read: @escaping @Sendable (String) throws(WitanError) -> Fault
   ) -> ValueKind {
     ValueKind(
       placeholder: placeholder,
-      parse: { (text) throws(Diagnostic) in Value(text: text, fault: try read(text)) },
+      parse: { (text) throws(WitanError) in Value(text: text, fault: try read(text)) },
       format: { $0.text })
   }
 }
@@ -55,12 +55,12 @@ extension ValueKind where Value == SimulateOptions.AdversaryChoice {
       candidates: .words(
         Adversaries.all.map { Candidate($0.name, meaning: $0.sentence) }
           + [Candidate("list", meaning: "explain all")]),
-      parse: { (text) throws(Diagnostic) in
+      parse: { (text) throws(WitanError) in
         if text == "list" { return .list }
         let given = text.split(separator: ",", omittingEmptySubsequences: false).map(String.init)
         for name in given where !names.contains(name) {
           let guess = Suggestion.remedy(for: name, among: names)
-          throw Diagnostic(
+          throw WitanError(
             given.count == 1
               ? "is not an adversary" : "has \(name.quoted), which is not an adversary",
             remedy: guess ?? "see --adversary list")

@@ -8,7 +8,7 @@ extension Experiment {
   /// Parses an experiment. `takesWhole` returns whether an option requires an integer.
   package init(
     _ file: JSON, defaultSubject: String, takesWhole: @escaping (String) -> Bool
-  ) throws(Diagnostic) {
+  ) throws(WitanError) {
     let reader = ExperimentReader(file: file, takesWhole: takesWhole)
     try reader.checkKeys(
       file, at: [],
@@ -28,7 +28,7 @@ extension Experiment {
     slashing = try reader.names("slashing", like: "streak")
     let runs = Double(points.count) * Double(arms.count) * Double(seeds)
     guard runs <= Double(Self.mostRuns) else {
-      throw Diagnostic(
+      throw WitanError(
         [], "asks for \(Human.count(Int(runs))) runs",
         remedy: "ask for \(Human.count(Self.mostRuns)) at most")
     }
@@ -44,83 +44,83 @@ private struct ExperimentReader {
 
   func checkKeys(
     _ object: JSON, at path: [String], among names: [String]
-  ) throws(Diagnostic) {
+  ) throws(WitanError) {
     for member in try members(object, at: path) where !names.contains(member.key) {
       let guess = Suggestion.remedy(for: member.key, among: names)
-      throw Diagnostic(
+      throw WitanError(
         path + [member.key], "isn't known",
         remedy: guess ?? "give \(names.joined(separator: ", "))")
     }
   }
 
-  func members(_ json: JSON, at path: [String]) throws(Diagnostic) -> [JSON.Member] {
+  func members(_ json: JSON, at path: [String]) throws(WitanError) -> [JSON.Member] {
     guard case .object(let members) = json else {
-      throw Diagnostic(
+      throw WitanError(
         path, "isn't an object", remedy: "give names with values: {\"name\": …}")
     }
     for (index, member) in members.enumerated()
     where members[..<index].contains(where: { $0.key == member.key }) {
-      throw Diagnostic(
+      throw WitanError(
         path + [member.key], "is there twice", remedy: "leave one out")
     }
     return members
   }
 
-  func text(_ key: String) throws(Diagnostic) -> String? {
+  func text(_ key: String) throws(WitanError) -> String? {
     guard let value = file[key] else { return nil }
     guard let text = value.string else {
-      throw Diagnostic([key], "isn't a text", remedy: "put it between quotation marks")
+      throw WitanError([key], "isn't a text", remedy: "put it between quotation marks")
     }
     return text
   }
 
-  func names(_ key: String, like example: String) throws(Diagnostic) -> [String] {
+  func names(_ key: String, like example: String) throws(WitanError) -> [String] {
     guard let list = file[key] else { return [] }
     guard let names = list.array?.compactMap(\.string), names.count == list.array?.count else {
-      throw Diagnostic([key], "isn't a list of names", remedy: "give [\"\(example)\"]")
+      throw WitanError([key], "isn't a list of names", remedy: "give [\"\(example)\"]")
     }
     return names
   }
 
-  func count(_ key: String, in range: ClosedRange<Int>) throws(Diagnostic) -> Int? {
-    try file[key].map { (value) throws(Diagnostic) in try count(value, at: [key], in: range) }
+  func count(_ key: String, in range: ClosedRange<Int>) throws(WitanError) -> Int? {
+    try file[key].map { (value) throws(WitanError) in try count(value, at: [key], in: range) }
   }
 
   func count(
     _ value: JSON, at path: [String], in range: ClosedRange<Int>
-  ) throws(Diagnostic) -> Int {
+  ) throws(WitanError) -> Int {
     guard let number = value.unsigned.flatMap(Int.init(exactly:)), range.contains(number) else {
       let remedy =
         range.upperBound == .max
         ? "give one from \(range.lowerBound) on"
         : "give one from \(range.lowerBound) to \(Human.count(range.upperBound))"
-      throw Diagnostic(path, "isn't a whole number in its range", remedy: remedy)
+      throw WitanError(path, "isn't a whole number in its range", remedy: remedy)
     }
     return number
   }
 
   func choice<Choice: CaseIterable & RawRepresentable>(
     _ value: JSON?, at path: [String]
-  ) throws(Diagnostic) -> Choice? where Choice.RawValue == String {
+  ) throws(WitanError) -> Choice? where Choice.RawValue == String {
     guard let value else { return nil }
     let name = value.string ?? value.text
     if let choice = Choice(rawValue: name) { return choice }
     let names = Choice.allCases.map(\.rawValue).joined(separator: ", ")
-    throw Diagnostic(
+    throw WitanError(
       path, "is \(name.quoted), and not one of \(names)", remedy: "give one of them")
   }
 
   // MARK: Settings
 
-  func settings(_ json: JSON, at path: [String]) throws(Diagnostic) -> [Experiment.Setting] {
-    try members(json, at: path).map { member throws(Diagnostic) in
+  func settings(_ json: JSON, at path: [String]) throws(WitanError) -> [Experiment.Setting] {
+    try members(json, at: path).map { member throws(WitanError) in
       let index = path + [member.key]
       return .init(name: member.key, values: try values(member.value, at: index), path: index)
     }
   }
 
   /// The text of a value, or of each element of a list.
-  private func values(_ json: JSON, at path: [String]) throws(Diagnostic) -> [String] {
+  private func values(_ json: JSON, at path: [String]) throws(WitanError) -> [String] {
     switch json {
     case .string(let text): return [text]
     case .bool(let flag): return [flag ? "on" : "off"]
@@ -134,19 +134,19 @@ private struct ExperimentReader {
       }
       return texts
     case .null, .object:
-      throw Diagnostic(
+      throw WitanError(
         path, "isn't a value", remedy: "give a number, a text, or true or false")
     }
   }
 
-  func arms(_ json: JSON) throws(Diagnostic) -> [Experiment.Arm] {
+  func arms(_ json: JSON) throws(WitanError) -> [Experiment.Arm] {
     var arms: [Experiment.Arm] = []
     for member in try members(json, at: ["compare"]) {
       arms.append(
         .init(name: member.key, settings: try settings(member.value, at: ["compare", member.key])))
     }
     guard (2...7).contains(arms.count) else {
-      throw Diagnostic(
+      throw WitanError(
         ["compare"], "has \(arms.count) variant\(arms.count == 1 ? "" : "s")",
         remedy: "name two to seven, each with what it sets")
     }
@@ -166,7 +166,7 @@ extension ExperimentReader {
     case range([(name: String, path: [String], values: Interpolation)], steps: Int)
   }
 
-  func readPoints(into experiment: inout Experiment) throws(Diagnostic) {
+  func readPoints(into experiment: inout Experiment) throws(WitanError) {
     let design: Design? = try choice(file["design"], at: ["design"])
     var spans: [Span] = []
     for member in try members(file["vary"] ?? .object([]), at: ["vary"]) {
@@ -176,7 +176,7 @@ extension ExperimentReader {
     }
     guard design == .random else {
       guard file["points"] == nil else {
-        throw Diagnostic(
+        throw WitanError(
           ["points"], "has no effect on a grid",
           remedy: "give \"design\": \"random\", or leave it out")
       }
@@ -185,11 +185,11 @@ extension ExperimentReader {
     }
 
     guard let count = try count("points", in: 1...1_000_000) else {
-      throw Diagnostic(
+      throw WitanError(
         [], "lacks the number of points to draw", remedy: "give \"points\": 64")
     }
     guard !spans.isEmpty else {
-      throw Diagnostic(["vary"], "is empty", remedy: "give {\"loss\": [0, 0.1]}")
+      throw WitanError(["vary"], "is empty", remedy: "give {\"loss\": [0, 0.1]}")
     }
     var draw = Draw(seed: experiment.seed).split("experiment").split("random")
     experiment.isDrawn = true
@@ -198,11 +198,11 @@ extension ExperimentReader {
     }
   }
 
-  private func grid(_ spans: [Span]) throws(Diagnostic) -> [Experiment.Point] {
+  private func grid(_ spans: [Span]) throws(WitanError) -> [Experiment.Point] {
     let levels = spans.map(\.levels)
     let count = levels.reduce(1.0) { $0 * Double($1.count) }
     guard count <= 1_000_000 else {
-      throw Diagnostic(
+      throw WitanError(
         ["vary"], "makes \(Human.count(Int(min(count, 1e18)))) points",
         remedy: "give fewer values, or \"design\": \"random\" with some \"points\"")
     }
@@ -211,11 +211,11 @@ extension ExperimentReader {
     }
   }
 
-  private func span(_ json: JSON, of name: String) throws(Diagnostic) -> Span {
+  private func span(_ json: JSON, of name: String) throws(WitanError) -> Span {
     let path = ["vary", name]
     if let list = json.array {
       guard !list.isEmpty else {
-        throw Diagnostic(path, "has no values", remedy: "give some, like [0, 0.1]")
+        throw WitanError(path, "has no values", remedy: "give some, like [0, 0.1]")
       }
       var choices: [[Experiment.Setting]] = []
       for (index, value) in list.enumerated() {
@@ -224,19 +224,19 @@ extension ExperimentReader {
       return .list(Span.levels(of: choices))
     }
     guard case .object = json, let from = json["from"], let to = json["to"] else {
-      throw Diagnostic(
+      throw WitanError(
         path, "is neither a list of values nor a range",
         remedy: "give [0, 0.1, 0.2] or {\"from\": 0, \"to\": 0.2}")
     }
     try checkKeys(json, at: path, among: ["from", "to", "steps", "scale"])
     let scale: Spacing? = try choice(json["scale"], at: path + ["scale"])
-    let steps = try json["steps"].map { (value) throws(Diagnostic) in
+    let steps = try json["steps"].map { (value) throws(WitanError) in
       try count(value, at: path + ["steps"], in: 2...10_000)
     }
     let low = try change(from, of: name, at: path + ["from"])
     let high = try change(to, of: name, at: path + ["to"])
     guard low.map(\.name) == high.map(\.name) else {
-      throw Diagnostic(
+      throw WitanError(
         path, "sets other things in the end than in the beginning", remedy: "set the same")
     }
     var parts: [(name: String, path: [String], values: Interpolation)] = []
@@ -247,7 +247,7 @@ extension ExperimentReader {
           from: ends.0, to: ends.1, isWhole: takesWhole(low.name),
           isLogarithmic: scale == .logarithmic)
       else {
-        throw Diagnostic(
+        throw WitanError(
           path,
           "goes from \(ends.0.quoted) to \(ends.1.quoted), which differ in more than their numbers",
           remedy: "write both alike and in the same unit; a logarithmic scale has no zero")
@@ -261,7 +261,7 @@ extension ExperimentReader {
   /// options.
   private func change(
     _ json: JSON, of name: String, at path: [String]
-  ) throws(Diagnostic) -> [Experiment.Setting] {
+  ) throws(WitanError) -> [Experiment.Setting] {
     if case .object = json { return try settings(json, at: path) }
     return [.init(name: name, values: try values(json, at: path), path: path)]
   }

@@ -117,7 +117,7 @@ struct WrongJudge: Adversary {
     _ question: Question, honestly response: Response?, _ context: inout AdversaryContext
   ) -> Response? {
     guard case .validated(let digest, let verdict)? = response else { return response }
-    let forgery = InvalidBlock(code: 666, "the judge was bought")
+    let forgery = InvalidBlockError(code: 666, "the judge was bought")
     return .validated(digest, verdict == .valid ? .invalid(forgery) : .valid)
   }
 }

@@ -3,7 +3,7 @@ import WitanStore
 
 /// The tables and constants of the `MixedStore`.
 enum Mixed {
-  struct Refusal: Error, Codable {}
+  struct CommandError: Error, Codable {}
 
   static let firstItems = Table<UInt8, [UInt8]>("items", .public).indexed(by: \.first, "first")
   static let items = firstItems.indexed(by: \.last, "last")
@@ -33,7 +33,7 @@ enum Mixed {
 /// cost much. Its results are compared with those of `StoreModel`, an independent implementation.
 struct MixedStore<Former: ReplicatedApplication>: ReplicatedApplication {
   typealias Command = KeyValueStore.Command
-  typealias Failure = Mixed.Refusal
+  typealias Failure = Mixed.CommandError
   typealias Event = [UInt8]
 
   static var settings: Settings { Former.self == NoApplication.self ? first : second }
@@ -104,7 +104,7 @@ struct MixedStore<Former: ReplicatedApplication>: ReplicatedApplication {
     case .waste:
       for _ in 0..<4 * Int(step.number) { _ = try? state[Mixed.items[step.key]] }
       return []
-    default: throw Mixed.Refusal()
+    default: throw Mixed.CommandError()
     }
     return try state[rows, limit: 1 + Int(step.number)].flatMap { [$0.key] + $0.value.prefix(2) }
   }
@@ -113,18 +113,18 @@ struct MixedStore<Former: ReplicatedApplication>: ReplicatedApplication {
 
   func begin(_ block: BlockInput, in tx: inout Transaction) throws {
     try tx.set(Mixed.lastBlock, to: tx.block.rawValue)
-    if tx.block.rawValue.isMultiple(of: 3) { throw Mixed.Refusal() }
+    if tx.block.rawValue.isMultiple(of: 3) { throw Mixed.CommandError() }
   }
 
   func charge(_ request: Request, in tx: inout Transaction) throws {
     try tx.update(Mixed.fees[tx.sender], default: 0) { $0 += 1 }
-    if Mixed.refusesFee(of: request) { throw Mixed.Refusal() }
+    if Mixed.refusesFee(of: request) { throw Mixed.CommandError() }
   }
 
   func deadline(in state: Snapshot) -> Timestamp? { nil }
 
   func mayRead(_ rows: RowRange, by reader: PublicKey, in state: Snapshot) throws -> Bool {
-    guard let owner = rows.first(in: Mixed.notes) else { throw Mixed.Refusal() }
+    guard let owner = rows.first(in: Mixed.notes) else { throw Mixed.CommandError() }
     return owner == reader
   }
 

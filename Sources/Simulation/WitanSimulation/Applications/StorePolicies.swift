@@ -170,7 +170,7 @@ struct PolicedStore<Former: ReplicatedApplication, Claim: Provable>: ReplicatedA
     guard policies.exclusive > 0,
       block.requests.count(where: { Double($0.digest.bytes[0]) < policies.exclusive * 256 }) > 1
     else { return .valid }
-    return .invalid(InvalidBlock(code: 12, "it contains two exclusive requests"))
+    return .invalid(InvalidBlockError(code: 12, "it contains two exclusive requests"))
   }
 }
 

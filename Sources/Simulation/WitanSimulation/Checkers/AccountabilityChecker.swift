@@ -76,7 +76,7 @@ package struct AccountabilityChecker: Checker {
     let culprit = proof.culprit
     convict(culprit, "convicts", observation)
     guard let verifier = verifier(for: proof.epoch) else { return }
-    do throws(EvidenceFault) {
+    do throws(EvidenceError) {
       try proof.verify(by: verifier)
     } catch {
       findings.add(
@@ -158,7 +158,7 @@ package struct AccountabilityChecker: Checker {
   }
 }
 
-extension Rejection {
+extension MessageError {
   /// Whether the replica inferred the leader's fault from decisions that it knows: the leader
   /// proposed a block that differs from the decided one, or that doesn't follow it. That inference
   /// is sound only while the faulty members are within the fault bound. After a fork, correct

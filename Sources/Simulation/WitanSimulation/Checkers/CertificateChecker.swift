@@ -79,7 +79,7 @@ package struct CertificateChecker: Checker {
     }
     let sequence = certificate.sequence
 
-    do throws(LightClient.Fault) {
+    do throws(LightClient.VerificationError) {
       try lights[Int(certificate.epoch.rawValue)].verify(certificate, of: header)
 
     } catch {
@@ -115,7 +115,7 @@ package struct CertificateChecker: Checker {
       return
     }
     let index = Int(certificate.epoch.rawValue)
-    do throws(LightClient.Fault) {
+    do throws(LightClient.VerificationError) {
       try lights[index].verify(certificate)
 
       if certificate.endsEpoch, endings[certificate.epoch] == nil {

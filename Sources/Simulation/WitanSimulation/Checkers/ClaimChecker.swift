@@ -39,10 +39,10 @@ struct ClaimChecker: Checker {
   mutating func observe(_ observation: Observation) {
     let node = observation.node
     if context.isCorrect(node) {
-      guard let fault = observe(observation.event, machine: node) else { return }
-      findings.add(.invalid, at: observation, detail: fault)
-    } else if let fault = observe(observation.event, client: node) {
-      findings.add(.completion, at: observation, detail: fault)
+      guard let problem = observe(observation.event, machine: node) else { return }
+      findings.add(.invalid, at: observation, detail: problem)
+    } else if let problem = observe(observation.event, client: node) {
+      findings.add(.completion, at: observation, detail: problem)
     }
   }
 
@@ -81,14 +81,18 @@ struct ClaimChecker: Checker {
       return "it refuses a request for good, although its claims are true"
     case .validated(let block, .valid):
       for request in block.requests where !claims(of: request).isEmpty {
-        if let fault = fault(inAccepting: request, in: block.header, by: machine) { return fault }
+        if let problem = problem(inAccepting: request, in: block.header, by: machine) {
+          return problem
+        }
       }
     default: break
     }
     return nil
   }
 
-  private mutating func fault(inAccepting request: Request, in header: BlockHeader, by machine: Int)
+  private mutating func problem(
+    inAccepting request: Request, in header: BlockHeader, by machine: Int
+  )
     -> String?
   {
     let claims = claims(of: request)

@@ -68,12 +68,12 @@ package struct CompletionChecker: Checker {
 
   package mutating func observe(_ observation: Observation) {
     let client = observation.node - context.names.count
-    let fault =
+    let problem =
       clients.indices.contains(client)
       ? observe(observation.event, client: client)
       : context.isCorrect(observation.node)
         ? observe(observation.event, machine: observation.node) : nil
-    if let fault { findings.add(.completion, at: observation, detail: fault) }
+    if let problem { findings.add(.completion, at: observation, detail: problem) }
   }
 
   // MARK: Replicas
@@ -83,7 +83,7 @@ package struct CompletionChecker: Checker {
     case .report(.enteredEpoch(let epoch, let members)): memberships[epoch] = members
     case .report(.stable(let proof)) where proof.endsEpoch:
       ends[proof.epoch] = proof.sequence
-      return fault(atEndOf: proof.epoch)
+      return problem(atEndOf: proof.epoch)
     case .unfit(.journalDamaged): replied[machine] = 0
     case .replied(let reply):
       if case .result = reply.body.outcome {
@@ -105,7 +105,7 @@ package struct CompletionChecker: Checker {
       guard read.query.mode == .fast else { break }
       let epoch = answer.statement.epoch
       answered[epoch] = max(answered[epoch] ?? 0, answer.statement.sequence)
-      return fault(atEndOf: epoch)
+      return problem(atEndOf: epoch)
     default: break
     }
     return nil
@@ -114,7 +114,7 @@ package struct CompletionChecker: Checker {
   /// Reports a fault if a correct member has answered a fast read from the final state of its
   /// epoch. That state may be outdated, because the next epoch's members can execute writes without
   /// any of the former members.
-  private func fault(atEndOf epoch: Epoch) -> String? {
+  private func problem(atEndOf epoch: Epoch) -> String? {
     guard let end = ends[epoch], answered[epoch] ?? 0 >= end else { return nil }
     return "a member of epoch \(epoch) has called its last state the latest one"
   }
@@ -134,7 +134,7 @@ package struct CompletionChecker: Checker {
         clients[client].request = request
         clients[client].support = []
       }
-      return fault(inSigning: request, after: clients[client])
+      return problem(inSigning: request, after: clients[client])
     case .queried(let query)
     where !clients[client].reads.contains { $0.query == query }:
       if clients[client].reads.count == 256 { clients[client].reads.removeFirst(64) }
@@ -157,7 +157,7 @@ package struct CompletionChecker: Checker {
       if let index { clients[client].reads[index].support.append((member, word)) }
       let read = index.map { clients[client].reads[$0] }
       clients[client].last = (word, read, answer.body.certification != nil)
-    case .finished(let finished): return fault(in: finished.result, of: clients[client])
+    case .finished(let finished): return problem(in: finished.result, of: clients[client])
     default: break
     }
     return nil
@@ -170,7 +170,7 @@ package struct CompletionChecker: Checker {
     context.isFaulty(signer) ? signer : context.names[sender]
   }
 
-  private func fault(inSigning request: Request, after client: Client) -> String? {
+  private func problem(inSigning request: Request, after client: Client) -> String? {
     guard client.hasCalled, let earlier = client.request, request.number <= earlier.number else {
       return nil
     }
@@ -182,7 +182,7 @@ package struct CompletionChecker: Checker {
       ? nil : "signs the number \(request.number) after \(earlier.number), which may have run"
   }
 
-  private func fault(in result: Result<CallOutcome, ClientFailure>, of client: Client) -> String? {
+  private func problem(in result: Result<CallOutcome, ClientError>, of client: Client) -> String? {
     let isSupported: Bool
     switch (result, client.last?.read?.query) {
     case (.success, let query?) where query.content == Governance.question:

@@ -42,9 +42,9 @@ struct DeliveryChecker: Checker {
 
   mutating func observe(_ observation: Observation) {
     guard context.isCorrect(observation.node),
-      let fault = observe(observation.event, machine: observation.node)
+      let problem = observe(observation.event, machine: observation.node)
     else { return }
-    findings.add(.conformance, at: observation, detail: fault)
+    findings.add(.conformance, at: observation, detail: problem)
   }
 
   private mutating func observe(_ event: Observation.Event, machine: Int) -> String? {
@@ -54,10 +54,10 @@ struct DeliveryChecker: Checker {
     case .executed(let execution): record(execution.sequence, of: machine)
     case .installed(let summary): record(summary.sequence, of: machine)
     case .restored(let sequence, _): record(sequence, of: machine)
-    case .validated(let block, _): return fault(in: block)
+    case .validated(let block, _): return problem(in: block)
     case .sent(.compactPrePrepare(let proposal), let backup):
       reached.insert(backup == nil ? .compactProposal : .requestsFetched)
-      return backup.flatMap { fault(inSupplying: proposal, to: $0, by: machine) }
+      return backup.flatMap { problem(inSupplying: proposal, to: $0, by: machine) }
     case .sent(.fetchRequests(let query), _):
       questions[Gap(of: query.signer, query.statement), default: []].append(query.body.indices)
     case .sent(.feed(let feed), let receiver?):
@@ -81,7 +81,7 @@ struct DeliveryChecker: Checker {
     executed[machine] = max(executed[machine] ?? 0, sequence)
   }
 
-  private mutating func fault(in block: Block) -> String? {
+  private mutating func problem(in block: Block) -> String? {
     guard block.digest != lastChecked?.digest || block.requests != lastChecked?.requests else {
       return nil
     }
@@ -96,7 +96,7 @@ struct DeliveryChecker: Checker {
     return "it validates a block that exceeds the limits"
   }
 
-  private mutating func fault(
+  private mutating func problem(
     inSupplying proposal: Sealed<CompactBlock>, to backup: ReplicaID, by machine: Int
   ) -> String? {
     let gap = Gap(of: backup, proposal.statement)

@@ -125,7 +125,7 @@ struct GovernanceModel: Sendable {
       return "the planned end moves from \(before.plannedEnd) to \(actual.plannedEnd)"
     }
     if let next = actual.pending?.parameters,
-      next.fault != nil || next.revision < actual.parameters.revision
+      next.validationError != nil || next.revision < actual.parameters.revision
         || next.sessionHorizon < actual.parameters.sessionHorizon
         || next.requestLifetime < actual.parameters.requestLifetime
     {

@@ -15,8 +15,8 @@ package struct MemoryChecker: Sendable {
   mutating func inspect(at host: Host, of node: Int, at time: Micros) {
     looks += 1
     for count in host.resourceUsage.exceeded { record(count, of: node, at: time) }
-    if let fault = host.replica.invariantFault {
-      findings.add(.invariant, node: node, time: time, host.replica.executed, detail: fault)
+    if let invariant = host.replica.violatedInvariant {
+      findings.add(.invariant, node: node, time: time, host.replica.executed, detail: invariant)
     }
   }
 

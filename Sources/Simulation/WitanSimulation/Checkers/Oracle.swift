@@ -229,8 +229,8 @@ package struct Oracle: Sendable {
       state.observe(observation)
       followEpoch()
     case .evidence, .falseEndorsement, .rejected, .invalidChunk: accountability.observe(observation)
-    case .brokenInvariant(let fault) where context.isCorrect(observation.node):
-      lapses.add(.invariant, at: observation, detail: fault)
+    case .brokenInvariant(let invariant) where context.isCorrect(observation.node):
+      lapses.add(.invariant, at: observation, detail: invariant)
     case .suspected: urgent = observation.node
     case .diverged, .split:
       agreement.observe(observation)

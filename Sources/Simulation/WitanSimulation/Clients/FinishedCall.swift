@@ -5,5 +5,5 @@ public struct FinishedCall: Sendable {
   public let time: Micros
   public let client: Int
   public let tag: UInt64
-  public let result: Result<CallOutcome, ClientFailure>
+  public let result: Result<CallOutcome, ClientError>
 }

@@ -23,7 +23,7 @@ import WitanEvents
 /// | `StepChecker` | the rules for each step of a correct machine |
 package struct Cluster: Sendable {
   /// The reason why a machine can't be restarted.
-  package enum Failure: Error, Equatable, Sendable {
+  package enum RestartError: Error, Equatable, Sendable {
     /// The machine's disk is unusable.
     case unfit(ReplicaID, Observation.Unfitness)
   }

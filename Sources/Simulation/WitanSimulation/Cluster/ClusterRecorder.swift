@@ -191,7 +191,7 @@ package struct ClusterRecorder: Sendable {
 
 extension AskingOutcome {
   fileprivate static func code(
-    of result: Result<CallOutcome, ClientFailure>
+    of result: Result<CallOutcome, ClientError>
   ) -> (AskingOutcome, SequenceNumber?) {
     switch result {
     case .success(let outcome):

@@ -4,7 +4,7 @@ import Witan
 /// promise progress, and then demands that progress. See `Documentation/Test/Simulator.md`.
 struct FinalPhase {
   /// Thrown to end the final phase early, because the run has a violation or no quorum exists.
-  private struct End: Error {}
+  private struct EarlyEndError: Error {}
 
   var run: Run
   /// Set if no quorum of correct members exists even after the repairs. Only in that case is a lack
@@ -90,13 +90,13 @@ struct FinalPhase {
       }
     }
     run.processObservations()
-    guard !run.hasFound, run.violations.isEmpty else { throw End() }
+    guard !run.hasFound, run.violations.isEmpty else { throw EarlyEndError() }
     let connections = Connections(in: run.cluster, among: core)
     members = Array(connections.core)
     guard let reason = NoProgressReason(for: run.cluster, connections) else { return }
     if let stoppedMachine { try fail(stoppedMachine) }
     excuse = reason
-    throw End()
+    throw EarlyEndError()
   }
 
   /// Describes a repaired machine that isn't running, if any. That is a violation: otherwise a
@@ -329,6 +329,6 @@ struct FinalPhase {
 
   mutating func fail(_ text: String, _ kind: Violation.Kind = .liveness) throws -> Never {
     run.oracle.record(kind, "\(text): \(run.diagnosis)", at: run.cluster.now)
-    throw End()
+    throw EarlyEndError()
   }
 }

@@ -41,13 +41,13 @@ extension Costs: CustomStringConvertible {
 
   /// Parses `free`, `measured`, or prices like `verify:2ms,sync:0s`. Prices that the list omits are
   /// taken from `measured`.
-  fileprivate init(parsing text: String) throws(Diagnostic) {
+  fileprivate init(parsing text: String) throws(WitanError) {
     self = text == "free" ? .free : .measured
     guard text != "free", text != "measured" else { return }
     for part in text.split(separator: ",", omittingEmptySubsequences: false) {
       let words = part.split(separator: ":", omittingEmptySubsequences: false)
       guard words.count == 2, let price = Self.prices.first(where: { $0.name == words[0] }) else {
-        throw Diagnostic(
+        throw WitanError(
           "isn't a list of prices", remedy: "give free, measured, or some of \(Costs.measured)")
       }
       self[keyPath: price.path] = try ValueKind.duration(0...Micros.seconds(1)).parse(
@@ -60,7 +60,7 @@ extension ValueKind where Value == Costs {
   static var costs: ValueKind {
     ValueKind(
       placeholder: "PRICES", candidates: .words([Candidate("free"), Candidate("measured")]),
-      parse: { (text) throws(Diagnostic) in try Costs(parsing: text) },
+      parse: { (text) throws(WitanError) in try Costs(parsing: text) },
       format: { $0.description })
   }
 }

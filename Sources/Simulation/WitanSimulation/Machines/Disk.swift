@@ -8,7 +8,7 @@ import WitanDraw
 /// atomic.
 package struct Disk: Sendable {
   /// The reason why a journal can't be read.
-  enum Damage: Error, Equatable, Sendable {
+  enum DamageError: Error, Equatable, Sendable {
     /// The checksum of a record is wrong.
     case checksum(record: Int)
     /// There is no journal.
@@ -253,7 +253,7 @@ package struct Disk: Sendable {
 
   /// The encoded journal as a restart reads it: a record that names the owner, then the others. A
   /// torn record at the end is ignored, but a bad checksum elsewhere throws.
-  func stored() throws(Damage) -> [[UInt8]] {
+  func stored() throws(DamageError) -> [[UInt8]] {
     guard !isMissing else { throw .missing }
     var records = owner.map { [$0.record] } ?? []
     let whole = lines ?? journal.map { Line($0) }

@@ -287,11 +287,11 @@ package struct Machine: HostHarness, Sendable {
         hasLostVotes: records == nil, nonce: UInt64(life) + 1, pages: disk.worker.pages,
         at: clock.moment(at: environment.fabric.now), application: program)
     } catch {
-      isOutdated = error is Outdated
+      isOutdated = error is OutdatedProgramError
       return switch error {
-      case is Outdated: .outdatedProgram
-      case Journal.Owner.Failure.otherReplica: .foreignJournal
-      case Host.Failure.outdatedStart: .outdatedStart
+      case is OutdatedProgramError: .outdatedProgram
+      case Journal.Owner.RecordsError.otherReplica: .foreignJournal
+      case Host.StartError.outdatedStart: .outdatedStart
       default: .journalUnreadable
       }
     }

@@ -28,16 +28,16 @@ struct ModelChecker: Checker {
     if recent.count == StateChecker.statesKept { recent.removeFirst() }
     recent.append(model)
     let results = application.output.replies.map { (try? CallResult.all(in: $0)) ?? [] }
-    var fault: String?
+    var problem: String?
     if let (found, wanted) = zip(results, expected).first(where: { $0 != $1.results }) {
-      fault =
+      problem =
         "a request has the results \("\(found)".prefix(200)), not \("\(wanted.results)".prefix(200))"
     } else if application.output.costs != expected.map(\.cost) {
-      fault = "the requests cost \(application.output.costs), not \(expected.map(\.cost))"
+      problem = "the requests cost \(application.output.costs), not \(expected.map(\.cost))"
     } else if execution.isCheckpoint {
-      fault = model.difference(to: application).map { "\($0) isn't that of the model" }
+      problem = model.difference(to: application).map { "\($0) isn't that of the model" }
     }
-    if let fault { findings.add(.state, at: observation, execution.sequence, detail: fault) }
+    if let problem { findings.add(.state, at: observation, execution.sequence, detail: problem) }
   }
 
   mutating func observe(_ observation: Observation) {

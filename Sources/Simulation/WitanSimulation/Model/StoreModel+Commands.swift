@@ -28,7 +28,7 @@ extension StoreModel {
       case .scan, .scanBack, .findFirst, .findLast:
         for key in try scan(step) { reply += [key] + data.items[key, default: []].prefix(2) }
       case .waste: for _ in 0..<4 * Int(step.number) { _ = try read(Mixed.items[step.key].key) }
-      case .fail: throw Mixed.Refusal()
+      case .fail: throw Mixed.CommandError()
       case .write: try write(item: step.key, step.value)
       case .delete: try write(item: step.key, nil)
       case .clear:
@@ -49,13 +49,13 @@ extension StoreModel {
 
   mutating func pay(_ price: Int, bytes: Int = 0) throws {
     cost += price + bytes / Self.unitBytes
-    if cost > parameters.requestBudget { throw Aborted.overBudget }
+    if cost > parameters.requestBudget { throw AbortError.overBudget }
   }
 
   mutating func occupy(_ change: Int) throws {
     data.space += change
     let quota = parameters.storageQuota
-    if isCommand, change > 0, quota > 0, data.space > quota { throw Aborted.overQuota }
+    if isCommand, change > 0, quota > 0, data.space > quota { throw AbortError.overQuota }
   }
 
   // MARK: Accesses
@@ -98,7 +98,7 @@ extension StoreModel {
     case .scanBack: found = items.filter { $0.key < step.key }.reversed()
     case .findFirst: found = items.filter { $0.value.first == step.key % 3 }
     default:
-      guard revision > 1 else { throw Aborted.noIndex(table: "items") }
+      guard revision > 1 else { throw AbortError.noIndex(table: "items") }
       found = (step.key...255).flatMap { last in items.filter { $0.value.last == last } }
     }
     found = Array(found.prefix(1 + Int(step.number)))

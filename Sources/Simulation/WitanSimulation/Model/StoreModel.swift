@@ -111,11 +111,11 @@ struct StoreModel: Sendable {
       return nil
     } catch {
       if data.rows != before.rows { reached.insert(.rolledBack) }
-      if case Aborted.overBudget = error { reached.insert(.overBudget) }
-      if case Aborted.overQuota = error { reached.insert(.overQuota) }
+      if case AbortError.overBudget = error { reached.insert(.overBudget) }
+      if case AbortError.overQuota = error { reached.insert(.overQuota) }
       data = before
-      return (error as? Aborted).map { .aborted($0) }
-        ?? .failure((try? CBOR.encode(Mixed.Refusal())) ?? [])
+      return (error as? AbortError).map { .aborted($0) }
+        ?? .failure((try? CBOR.encode(Mixed.CommandError())) ?? [])
     }
   }
 
@@ -196,7 +196,7 @@ struct StoreModel: Sendable {
           if Self.size(of: results) <= room { results.append(.success(reply)) }
           succeeded += 1
         }
-        if !all.isEmpty, Self.size(of: results) > room { throw Aborted.overBudget }
+        if !all.isEmpty, Self.size(of: results) > room { throw AbortError.overBudget }
       }
       if let error { results = Array(repeating: .rolledBack, count: succeeded) + [error] }
       if !all.isEmpty, error == .aborted(.overBudget) || Self.size(of: results) > room { break }
@@ -209,7 +209,7 @@ struct StoreModel: Sendable {
     let key = Mixed.fees[sender].key
     let paid: UInt64 = try read(key).map { try CBOR.decode(from: $0) } ?? 0
     try write(key, CBOR.encode(paid + 1))
-    if Mixed.refusesFee(of: request) { throw Mixed.Refusal() }
+    if Mixed.refusesFee(of: request) { throw Mixed.CommandError() }
   }
 
   private mutating func run(_ operation: [UInt8], reading readable: inout Int) throws -> [UInt8] {
@@ -217,32 +217,32 @@ struct StoreModel: Sendable {
       // A command costs 1 for each 32 CBOR items in it. A genuine command of the store is a single
       // item and costs nothing here, but a forged one may have many.
       if case let price = CBOR.countItems(in: operation) / 32, price > 0 { try pay(price) }
-      guard let command = KeyValueStore.Command(operation) else { throw Aborted.malformed }
+      guard let command = KeyValueStore.Command(operation) else { throw AbortError.malformed }
       return try CBOR.encode(run(command))
     }
     var key = Array(operation.dropFirst())
     // A first byte of 128 or more marks a private row. A read of such a row is valid in only one
     // epoch, which follows the key in the operation.
     if key.first ?? 0 >= 128 {
-      guard key.suffix(8) == epoch.encoded[...] else { throw Aborted.malformed }
+      guard key.suffix(8) == epoch.encoded[...] else { throw AbortError.malformed }
       key.removeLast(8)
     }
     // A key begins with the length of its table's name, followed by that name. The engine's own
     // rows have a zero in one of those places, and clients can't read them this way.
     let length = Int(key.first ?? 0) % 128
     guard length > 0, key.count > length, !key[1...length].contains(0) else {
-      throw Aborted.malformed
+      throw AbortError.malformed
     }
     try pay(1)
-    guard Self.allows(sender, toRead: key, key) else { throw Aborted.forbidden }
+    guard Self.allows(sender, toRead: key, key) else { throw AbortError.forbidden }
     let name = String(decoding: key[1...length], as: UTF8.self)
     guard ([Mixed.items] + Mixed.unindexed).contains(where: { key.starts(with: $0.layout.prefix) })
     else {
-      throw Aborted.noTable(name: name)
+      throw AbortError.noTable(name: name)
     }
     let row = data.rows[key] ?? []
     cost += (key.count + row.count) / Self.unitBytes
-    guard row.count <= readable else { throw Aborted.tooLarge }
+    guard row.count <= readable else { throw AbortError.tooLarge }
     readable -= row.count
     return row
   }

@@ -202,7 +202,7 @@ package struct Fabric: Sendable {
     emit(.deliveries, target, .lost(message, from: sender))
   }
 
-  mutating func emitRejection(_ rejection: Rejection, of packet: UInt32, at machine: Int) {
+  mutating func emitRejection(_ rejection: MessageError, of packet: UInt32, at machine: Int) {
     var signed: SignedStatement?
     if case .message(let message) = packets.content(at: packet) { signed = message.signed }
     let report = Report.rejected(rejection, kind: signed?.statement.kind, from: signed?.signer)
@@ -240,7 +240,7 @@ package struct Fabric: Sendable {
   mutating func verifyPacket(at index: UInt32, using verifier: Verifier) {
     var message: Verified<Message>?
     var verification: Packet.Verification?
-    do throws(Rejection) {
+    do throws(MessageError) {
       switch packets.content(at: index) {
       case .message(let unchecked):
         message = try verifier.verify(unchecked, from: sender(of: index))

@@ -23,7 +23,7 @@ enum Packet {
   enum Verification: Sendable {
     case request(Verified<Request>)
     indirect case query(Verified<Query>)
-    indirect case refused(Rejection)
+    indirect case refused(MessageError)
   }
 
   /// A packet's metadata. It is read for every delivery, so it contains no references, which would

@@ -18,7 +18,7 @@ struct EventCursors: Sendable {
       let batch: EventBatch<Never> = try call.result.get().value(or: Never.self)
       cursors[call.client] = batch.cursor
     } catch {
-      if case Aborted.eventsLost(let oldest) = error { cursors[call.client] = oldest }
+      if case AbortError.eventsLost(let oldest) = error { cursors[call.client] = oldest }
     }
   }
 }

@@ -14,13 +14,13 @@ extension Run {
     }
     guard hasMistake, cluster.machines.allSatisfy({ $0.trusted == nil }) else { return }
     do {
-      if let fault = try recoveryFault() {
-        oracle.record(.liveness, "a recovery \(fault)", at: cluster.now)
+      if let problem = try recoveryProblem() {
+        oracle.record(.liveness, "a recovery \(problem)", at: cluster.now)
       }
     } catch { oracle.record(.liveness, "a recovery fails: \(error)", at: cluster.now) }
   }
 
-  private func recoveryFault() throws -> String? {
+  private func recoveryProblem() throws -> String? {
     // Try to recover from all disks first. If that fails, leave out those of the faulty machines,
     // as an operator would leave out a source that can't be used.
     let honest = cluster.machines.indices.filter { !cluster.faulty.contains($0) }.map {
@@ -94,6 +94,6 @@ extension Cluster {
     configuration.asleep = [0]
     try self.init(configuration)
     machines[0].disk = Disk(journal, pages)
-    if let unfitness = restart(machine: 0) { throw Failure.unfit(0, unfitness) }
+    if let unfitness = restart(machine: 0) { throw RestartError.unfit(0, unfitness) }
   }
 }

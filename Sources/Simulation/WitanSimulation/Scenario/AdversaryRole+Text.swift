@@ -32,12 +32,12 @@ extension AdversaryRole: CustomStringConvertible {
   static let coalitionLimit = 64
 
   /// Parses the words after `adversary`.
-  init(_ words: inout Words, others: [Adversaries.Behaviour] = []) throws(Diagnostic) {
-    let name = try words.value("an adversary's name") { (text) throws(Diagnostic) in
+  init(_ words: inout Words, others: [Adversaries.Behaviour] = []) throws(WitanError) {
+    let name = try words.value("an adversary's name") { (text) throws(WitanError) in
       let names = (Adversaries.all + others).map(\.name) + Tactic.verbs
       guard !names.contains(text) else { return text }
       let guess = Suggestion.remedy(for: text, among: names)
-      throw Diagnostic("isn't an adversary", remedy: guess ?? "give \(names.listed(by: "or"))")
+      throw WitanError("isn't an adversary", remedy: guess ?? "give \(names.listed(by: "or"))")
     }
     let custom = others.first { $0.name == name }
     let tactic = custom == nil ? try Tactic(verb: name, &words) : nil
@@ -48,7 +48,7 @@ extension AdversaryRole: CustomStringConvertible {
     while !words.isAtEnd { try readCondition(&words) }
   }
 
-  private mutating func readCondition(_ words: inout Words) throws(Diagnostic) {
+  private mutating func readCondition(_ words: inout Words) throws(WitanError) {
     if words.take("in") {
       if words.take("coalition") {
         coalition = try words.value("a number", as: ValueKind<Int>.integer(0...Self.coalitionLimit))
@@ -92,14 +92,14 @@ extension AdversaryRole: CustomStringConvertible {
 extension Words {
   fileprivate mutating func range(
     _ expected: String
-  ) throws(Diagnostic) -> ClosedRange<UInt64> {
-    try value(expected) { (text) throws(Diagnostic) in
+  ) throws(WitanError) -> ClosedRange<UInt64> {
+    try value(expected) { (text) throws(WitanError) in
       let ends = text.split(separator: "-", maxSplits: 1, omittingEmptySubsequences: false)
       let first = try UInt64(parsing: String(ends[0]), in: 0...UInt64.max)
       guard ends.count == 2 else { return first...first }
       let last = try UInt64(parsing: String(ends[1]), in: 0...UInt64.max)
       guard first <= last else {
-        throw Diagnostic("is a reversed range", remedy: "give the lower number first, like 2-5")
+        throw WitanError("is a reversed range", remedy: "give the lower number first, like 2-5")
       }
       return first...last
     }

@@ -34,12 +34,12 @@ extension Distribution {
   }
 
   /// Parses a distribution of durations, in microseconds. A bare duration is a fixed one.
-  package init(parsing text: String) throws(Diagnostic) {
+  package init(parsing text: String) throws(WitanError) {
     let text = text.first?.isNumber == true ? "fixed:\(text)" : text
     let parts = text.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
     let name = parts.first.map(String.init) ?? ""
     guard let shape = Shape(rawValue: name) else {
-      throw Diagnostic("isn't a distribution", remedy: Self.remedy(for: name))
+      throw WitanError("isn't a distribution", remedy: Self.remedy(for: name))
     }
     let rest = parts.count == 2 ? parts[1] : ""
     let like = "give it like \(shape.example)"
@@ -53,7 +53,7 @@ extension Distribution {
       let low = try Self.span(ends.0, like: like)
       let high = try Self.span(ends.1, like: like)
       guard low <= high else {
-        throw Diagnostic("is a reversed range", remedy: like)
+        throw WitanError("is a reversed range", remedy: like)
       }
       self = .uniform(low: low, high: high)
     case .normal:
@@ -65,7 +65,7 @@ extension Distribution {
       let median = try Self.span(both.0, like: like)
       guard let sigma = Double(decimal: String(both.1)), (0...10).contains(sigma) else {
         let given = String(both.1).quoted
-        throw Diagnostic("has \(given), which isn't a number from 0 to 10", remedy: like)
+        throw WitanError("has \(given), which isn't a number from 0 to 10", remedy: like)
       }
       self = .lognormal(median: median, sigma: sigma.magnitude)
     }
@@ -77,21 +77,21 @@ extension Distribution {
     return "give one like \(Shape.allCases.map(\.example).listed(by: "or"))"
   }
 
-  private static func span(_ text: Substring, like: String) throws(Diagnostic) -> UInt64 {
+  private static func span(_ text: Substring, like: String) throws(WitanError) -> UInt64 {
     do {
       return try Micros.parse(text).rawValue
     } catch {
       let given = String(text).quoted
       let problem = text.isEmpty ? "lacks a duration" : "has \(given), which \(error.problem)"
-      throw Diagnostic(problem, remedy: like)
+      throw WitanError(problem, remedy: like)
     }
   }
 
   private static func pair(
     _ text: Substring, separator: String, like: String
-  ) throws(Diagnostic) -> (Substring, Substring) {
+  ) throws(WitanError) -> (Substring, Substring) {
     guard let range = text.firstRange(of: separator) else {
-      throw Diagnostic("lacks its second parameter", remedy: like)
+      throw WitanError("lacks its second parameter", remedy: like)
     }
     return (text[..<range.lowerBound], text[range.upperBound...])
   }
@@ -101,7 +101,7 @@ extension ValueKind where Value == Distribution {
   package static var distribution: ValueKind {
     ValueKind(
       placeholder: "DIST",
-      parse: { (text) throws(Diagnostic) in try Distribution(parsing: text) },
+      parse: { (text) throws(WitanError) in try Distribution(parsing: text) },
       format: { $0.optionText })
   }
 }

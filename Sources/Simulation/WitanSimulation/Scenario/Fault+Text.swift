@@ -9,11 +9,11 @@ package struct FaultForm: Sendable {
   /// An example of what follows the name.
   package let usage: String
   package let help: String
-  let read: @Sendable (inout Words) throws(Diagnostic) -> Fault.Effect
+  let read: @Sendable (inout Words) throws(WitanError) -> Fault.Effect
 
   private init(
     _ name: String, _ usage: String, _ help: String,
-    read: @escaping @Sendable (inout Words) throws(Diagnostic) -> Fault.Effect
+    read: @escaping @Sendable (inout Words) throws(WitanError) -> Fault.Effect
   ) {
     self.name = name
     self.usage = usage
@@ -26,7 +26,7 @@ package struct FaultForm: Sendable {
     _ name: String, _ usage: String, _ help: String,
     effect: @escaping @Sendable (NodeSet) -> Fault.Effect
   ) -> FaultForm {
-    FaultForm(name, usage, help) { (words) throws(Diagnostic) in effect(try words.nodes()) }
+    FaultForm(name, usage, help) { (words) throws(WitanError) in effect(try words.nodes()) }
   }
 
   package static let all: [FaultForm] =
@@ -37,18 +37,18 @@ package struct FaultForm: Sendable {
 
   private static let others: [FaultForm] = [
     FaultForm("partition", "0,1 | 2,3", "messages between the groups are lost") {
-      (words) throws(Diagnostic) in
+      (words) throws(WitanError) in
       var groups = [try words.nodes()]
       while words.take("|") { groups.append(try words.nodes()) }
       return .partition(groups)
     },
     FaultForm("cut", "0,1 -> 2,3", "messages from the first group to the second are lost") {
-      (words) throws(Diagnostic) in
+      (words) throws(WitanError) in
       let (from, to) = try words.link()
       return .cut(from: from, to: to)
     },
     FaultForm("clog", "0,1 -> 2,3", "like cut, but messages are held until the fault ends") {
-      (words) throws(Diagnostic) in
+      (words) throws(WitanError) in
       let (from, to) = try words.link()
       return .clog(from: from, to: to)
     },
@@ -58,12 +58,12 @@ package struct FaultForm: Sendable {
     ) { .swizzle($0) },
     FaultForm(
       "link", "0 -> 1 latency fixed:1s loss 0.5", "change the latency or loss of these links"
-    ) { (words) throws(Diagnostic) in
+    ) { (words) throws(WitanError) in
       let (from, to) = try words.link()
       return .link(from: from, to: to, try words.linkChange())
     },
     FaultForm("crash", "2, or: 2 after 7 actions", "crash; restart when the fault ends") {
-      (words) throws(Diagnostic) in
+      (words) throws(WitanError) in
       let nodes = try words.nodes()
       guard words.take("after") else { return .crash(nodes) }
       let count = try words.value(
@@ -73,9 +73,9 @@ package struct FaultForm: Sendable {
     },
     FaultForm.onNodes("pause", "1", "suspend these replicas until the fault ends") { .pause($0) },
     FaultForm("drift", "1 +200", "the replica's clock runs fast or slow, in parts per million") {
-      (words) throws(Diagnostic) in
+      (words) throws(WitanError) in
       let nodes = try words.nodes()
-      let millionths = try words.value("a drift in millionths") { (text) throws(Diagnostic) in
+      let millionths = try words.value("a drift in millionths") { (text) throws(WitanError) in
         let limit = LocalClock.driftLimit
         return try Int64(
           parsing: text.hasPrefix("+") ? String(text.dropFirst()) : text, in: -limit...limit)
@@ -83,15 +83,15 @@ package struct FaultForm: Sendable {
       return .drift(nodes, millionths: millionths)
     },
     FaultForm("step", "1 +2s", "the replica's clock jumps; it jumps back if the fault ends") {
-      (words) throws(Diagnostic) in
+      (words) throws(WitanError) in
       let nodes = try words.nodes()
-      let micros = try words.value("a duration with a sign") { (text) throws(Diagnostic) in
+      let micros = try words.value("a duration with a sign") { (text) throws(WitanError) in
         try Int64(parsingStep: text)
       }
       return .step(nodes, micros: micros)
     },
     FaultForm.onNodes("full-disk", "1", "disk writes wait until the fault ends") { .fullDisk($0) },
-    FaultForm("slow-disk", "1 5ms", "time that a disk sync takes") { (words) throws(Diagnostic) in
+    FaultForm("slow-disk", "1 5ms", "time that a disk sync takes") { (words) throws(WitanError) in
       let nodes = try words.nodes()
       return .slowDisk(nodes, try words.value("the duration of a sync", as: ValueKind.duration()))
     },
@@ -102,13 +102,13 @@ package struct FaultForm: Sendable {
     },
     FaultForm("cancel", "", "withdraw pending changes of members and parameters") { _ in .cancel },
     FaultForm("ballots", "20", "random keys approve this many random network changes") {
-      (words) throws(Diagnostic) in
+      (words) throws(WitanError) in
       .ballots(try words.value("a number of approvals", as: ValueKind<Int>.integer(1...1_000)))
     },
     FaultForm(
       "lose", "prepare,commit at 0,1",
       "drop these kinds of message from correct replicas to 0 and 1; narrow it by adding from 2,3 or in view 1"
-    ) { (words) throws(Diagnostic) in
+    ) { (words) throws(WitanError) in
       let kinds = try Tactic.kinds(&words)
       try words.expect("at")
       let receivers = try words.nodes()
@@ -119,7 +119,7 @@ package struct FaultForm: Sendable {
       return .lose(kinds, at: receivers, from: senders, view: View(view))
     },
     FaultForm("restrict", "1", "serve only this many clients until the fault ends") {
-      (words) throws(Diagnostic) in
+      (words) throws(WitanError) in
       .restrict(
         clients: try words.value("a number of clients", as: ValueKind<Int>.integer(1...1_000)))
     },
@@ -130,7 +130,7 @@ package struct FaultForm: Sendable {
       "flood", "small-writes",
       "a hostile client floods all replicas with this kind of traffic, using a new key for each message; add through 1 to have that member forward it"
     ) {
-      (words) throws(Diagnostic) in
+      (words) throws(WitanError) in
       let flood = try words.value("a kind of flood", as: ValueKind<Flood>.oneOf())
       guard words.take("through") else { return .flood(flood) }
       return .flood(
@@ -139,7 +139,7 @@ package struct FaultForm: Sendable {
     FaultForm(
       "reconfigure", "0 1 2* 4:2",
       "request this new list of members; 2* gives replica 2 a new key, 4:2 gives replica 4 voting power 2"
-    ) { (words) throws(Diagnostic) in
+    ) { (words) throws(WitanError) in
       var seats = [try words.seat()]
       while !words.isAtEnd { seats.append(try words.seat()) }
       return .reconfigure(seats)
@@ -147,10 +147,10 @@ package struct FaultForm: Sendable {
     FaultForm(
       "set", "revision 2",
       "change a network parameter (see witan network set --help); times are in microseconds"
-    ) { (words) throws(Diagnostic) in
-      let name = try words.value("a parameter") { (text) throws(Diagnostic) in
+    ) { (words) throws(WitanError) in
+      let name = try words.value("a parameter") { (text) throws(WitanError) in
         if Parameters.fields.contains(where: { $0.name == text }) { return text }
-        throw Diagnostic(
+        throw WitanError(
           "isn't one", remedy: "give \(Parameters.fields.map(\.name).listed(by: "or"))")
       }
       return .set(name, try words.value("a number", as: ValueKind<UInt64>.integer(0 ... .max)))
@@ -159,17 +159,17 @@ package struct FaultForm: Sendable {
 }
 
 extension Words {
-  mutating func nodes() throws(Diagnostic) -> NodeSet {
-    try value("a list of replicas") { (text) throws(Diagnostic) in try NodeSet(parsing: text) }
+  mutating func nodes() throws(WitanError) -> NodeSet {
+    try value("a list of replicas") { (text) throws(WitanError) in try NodeSet(parsing: text) }
   }
 
-  fileprivate mutating func link() throws(Diagnostic) -> (from: NodeSet, to: NodeSet) {
+  fileprivate mutating func link() throws(WitanError) -> (from: NodeSet, to: NodeSet) {
     let from = try nodes()
     try expect("->")
     return (from, try nodes())
   }
 
-  fileprivate mutating func linkChange() throws(Diagnostic) -> Fault.LinkChange {
+  fileprivate mutating func linkChange() throws(WitanError) -> Fault.LinkChange {
     var change = Fault.LinkChange()
     while !isAtEnd {
       if take("latency") {
@@ -187,8 +187,8 @@ extension Words {
     return change
   }
 
-  fileprivate mutating func seat() throws(Diagnostic) -> Fault.Effect.Seat {
-    try value("a replica") { (text) throws(Diagnostic) in
+  fileprivate mutating func seat() throws(WitanError) -> Fault.Effect.Seat {
+    try value("a replica") { (text) throws(WitanError) in
       let hasNewKey = text.hasSuffix("*")
       let parts = text.dropLast(hasNewKey ? 1 : 0).split(
         separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
@@ -202,7 +202,7 @@ extension Words {
 
 extension Int64 {
   /// Parses `+2s` or `-250ms`, in microseconds.
-  fileprivate init(parsingStep text: String) throws(Diagnostic) {
+  fileprivate init(parsingStep text: String) throws(WitanError) {
     let isBack = text.hasPrefix("-")
     let span = try Micros.parse(isBack || text.hasPrefix("+") ? text.dropFirst() : text[...])
     self = isBack ? -Int64(span.rawValue) : Int64(span.rawValue)

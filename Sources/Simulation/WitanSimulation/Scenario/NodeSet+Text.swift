@@ -5,18 +5,18 @@ extension NodeSet {
   package static let nodeLimit = 100_000
 
   /// Parses `0,2,5-7`.
-  package init(parsing text: String) throws(Diagnostic) {
+  package init(parsing text: String) throws(WitanError) {
     self.init()
     for part in text.split(separator: ",", omittingEmptySubsequences: false) {
       let ends = part.split(separator: "-", omittingEmptySubsequences: false)
       guard let first = ends.first.flatMap({ Int(digits: $0) }),
         let last = ends.last.flatMap({ Int(digits: $0) }), ends.count <= 2, first <= last
       else {
-        throw Diagnostic(
+        throw WitanError(
           "isn't a list of replicas", remedy: "give numbers and ranges, like 0,2,5-7")
       }
       guard last < Self.nodeLimit else {
-        throw Diagnostic(
+        throw WitanError(
           "names replica \(last)", remedy: "give numbers below \(Self.nodeLimit)")
       }
       for node in first...last { insert(node) }

@@ -4,36 +4,36 @@ import WitanText
 /// Contradictions between the statements of a scenario.
 extension Scenario {
   /// The first contradiction; nil if the scenario can be run.
-  package var flaw: Diagnostic? {
+  package var flaw: WitanError? {
     if !weights.isEmpty, weights.count != replicas {
       let count = "\(weights.count) weight\(weights.count == 1 ? "" : "s")"
       let verb = weights.count == 1 ? "is" : "are"
-      return Diagnostic(
+      return WitanError(
         ["weights"], "there \(verb) \(count) for \(replicas) replicas", remedy: "give one for each")
     }
     if case let users = gateways.reduce(0, +), users > clients {
-      return Diagnostic(
+      return WitanError(
         ["gateways", "clients"], "the gateways have \(users) users, but clients is \(clients)",
         remedy: "set clients to at least \(users)")
     }
     if through.count > gateways.count || through.contains(where: { $0 >= replicas }) {
-      return Diagnostic(
+      return WitanError(
         ["through", "gateways"], "through doesn't match the gateways and replicas",
         remedy: "give at most one member from 0 to \(replicas - 1) for each gateway")
     }
     if judge == .real && application.isStore || judge != .none && !application.isBuiltIn {
-      return Diagnostic(
+      return WitanError(
         ["judge", "application"], "the \(application.name) application has no claims",
         remedy: "choose a built-in application with claims, or judge none")
     }
     if origin.height > 0 || origin.time > 0, !application.isStore {
-      return Diagnostic(
+      return WitanError(
         ["first-height", "first-time"],
         "only a store can begin at a later height or time",
         remedy: "leave out the application")
     }
     if costs == .free, judge == .none, cores != Scenario().cores {
-      return Diagnostic(
+      return WitanError(
         ["cores", "costs"], "cores requires costs or claims", remedy: "set costs measured")
     }
     for (index, role) in adversaries.enumerated() {
@@ -51,14 +51,14 @@ extension Scenario {
         return flaw
       }
     }
-    return configuration.parameters.fault.map { fault in
-      Diagnostic(
+    return configuration.parameters.validationError.map { fault in
+      WitanError(
         Self.settings(behind: fault), "the parameters are invalid", remedy: fault.description)
     }
   }
 
   /// The settings that may cause an invalid genesis, the likeliest first.
-  private static func settings(behind fault: ImpossibleGenesis) -> [String] {
+  private static func settings(behind fault: GenesisError) -> [String] {
     let settings = ["checkpoint", "window", "epoch", "view-timeout", "replicas"]
     return switch fault {
     case .parameter(.sessionHorizon): ["horizon"] + settings
@@ -70,17 +70,17 @@ extension Scenario {
 
   private static func missing(
     _ nodes: NodeSet, _ count: Int, _ noun: String, _ part: Part
-  ) -> Diagnostic? {
+  ) -> WitanError? {
     guard let last = Array(nodes).last, last >= count else { return nil }
-    return Diagnostic(
+    return WitanError(
       part.subject, "there is no replica \(last) among \(count)\(noun)",
       remedy: "replicas are counted from 0 to \(count - 1)")
   }
 
-  private static func overlap(_ groups: [NodeSet], _ part: Part) -> Diagnostic? {
+  private static func overlap(_ groups: [NodeSet], _ part: Part) -> WitanError? {
     for (index, group) in groups.enumerated() {
       for other in groups[(index + 1)...] where !group.intersection(other).isEmpty {
-        return Diagnostic(
+        return WitanError(
           part.subject, "\(group.intersection(other)) is in two groups of the partition",
           remedy: "put each replica in one group")
       }
@@ -89,7 +89,7 @@ extension Scenario {
   }
 }
 
-extension Diagnostic {
+extension WitanError {
   /// The adversary or fault statement that this diagnostic is about; nil if it is about settings.
   package var part: Scenario.Part? {
     guard subject.count == 2, let index = Int(subject[1]) else { return nil }

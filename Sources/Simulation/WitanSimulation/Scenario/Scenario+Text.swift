@@ -22,10 +22,10 @@ extension Scenario: CustomStringConvertible {
   }
 
   /// Parses a text. Throws if it is malformed or contradictory.
-  public init(parsing text: String, in catalogue: Catalogue) throws(Diagnostic) {
+  public init(parsing text: String, in catalogue: Catalogue) throws(WitanError) {
     self.init()
     guard text.utf8.count <= Self.textLimit else {
-      throw Diagnostic(
+      throw WitanError(
         "the text has more than \(Self.textLimit) bytes", remedy: "shorten it",
         at: .init(line: 1, column: 1))
     }
@@ -66,7 +66,7 @@ extension Scenario: CustomStringConvertible {
   private mutating func readStatement(
     _ words: inout Words, _ locations: inout Locations, _ settings: [Setting<Scenario>],
     _ catalogue: Catalogue
-  ) throws(Diagnostic) {
+  ) throws(WitanError) {
     let start = words
     let first = try words.word("a statement")
     if let setting = settings.first(where: { $0.name == first }) {
@@ -74,7 +74,7 @@ extension Scenario: CustomStringConvertible {
         throw start.error("\(first) is given twice", remedy: "remove one of the two")
       }
       var copy = self
-      try words.value("a value") { (text) throws(Diagnostic) in
+      try words.value("a value") { (text) throws(WitanError) in
         try setting.read(text, &copy)
       }
       self = copy
@@ -98,9 +98,9 @@ extension Scenario: CustomStringConvertible {
 
   private static func readFault(
     _ start: Words, _ words: inout Words
-  ) throws(Diagnostic) -> Fault {
+  ) throws(WitanError) -> Fault {
     words = start
-    let span = try words.value("a time") { (text) throws(Diagnostic) in
+    let span = try words.value("a time") { (text) throws(WitanError) in
       try TimeSpan(parsing: text)
     }
     let here = words
@@ -125,7 +125,7 @@ extension Scenario: CustomStringConvertible {
   }
 
   /// Throws the first contradiction, with the location of a statement that it concerns.
-  private func check(_ locations: Locations) throws(Diagnostic) {
+  private func check(_ locations: Locations) throws(WitanError) {
     guard let flaw else { return }
     let location =
       switch flaw.part {

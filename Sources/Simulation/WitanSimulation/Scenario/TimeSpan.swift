@@ -16,7 +16,7 @@ package struct TimeSpan: Hashable, Sendable, CustomStringConvertible {
   }
 
   /// Parses `1s..3s`, `2s..` or `4s`.
-  package init(parsing text: String) throws(Diagnostic) {
+  package init(parsing text: String) throws(WitanError) {
     guard let dots = text.firstRange(of: "..") else {
       self.init(from: try Micros.parse(text), until: nil, isMoment: true)
       return
@@ -25,7 +25,7 @@ package struct TimeSpan: Hashable, Sendable, CustomStringConvertible {
     let rest = text[dots.upperBound...]
     let ends = rest.isEmpty ? nil : try Micros.parse(rest)
     if let ends, ends <= begins {
-      throw Diagnostic("ends before it begins", remedy: "give a range like 1s..3s")
+      throw WitanError("ends before it begins", remedy: "give a range like 1s..3s")
     }
     self.init(from: begins, until: ends)
   }
@@ -36,10 +36,10 @@ package struct TimeSpan: Hashable, Sendable, CustomStringConvertible {
   }
 
   /// Parses `1s..3s` or `1s..`; throws for a time without a duration.
-  package init(lasting text: String) throws(Diagnostic) {
+  package init(lasting text: String) throws(WitanError) {
     try self.init(parsing: text)
     guard !isMoment else {
-      throw Diagnostic(
+      throw WitanError(
         "has no duration", remedy: "give a range like 1s..3s, or 1s.. without an end")
     }
   }

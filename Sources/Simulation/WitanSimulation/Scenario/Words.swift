@@ -55,12 +55,12 @@ struct Words {
   var column: Int { isAtEnd ? end : words[next].column }
 
   /// An error at the next word.
-  func error(_ problem: String, remedy: String) -> Diagnostic {
-    Diagnostic(problem, remedy: remedy, at: .init(line: line, column: column))
+  func error(_ problem: String, remedy: String) -> WitanError {
+    WitanError(problem, remedy: remedy, at: .init(line: line, column: column))
   }
 
   /// Reads the next word.
-  mutating func word(_ expected: String) throws(Diagnostic) -> String {
+  mutating func word(_ expected: String) throws(WitanError) -> String {
     guard let word = peek else {
       throw error("\(expected) is missing", remedy: "add it")
     }
@@ -69,7 +69,7 @@ struct Words {
   }
 
   /// Reads a keyword.
-  mutating func expect(_ literal: String) throws(Diagnostic) {
+  mutating func expect(_ literal: String) throws(WitanError) {
     guard peek == literal else {
       let found = peek.map { "\($0.quoted) is unexpected; '\(literal)' must come first" }
       throw error(found ?? "'\(literal)' is missing", remedy: "add '\(literal)' here")
@@ -87,15 +87,15 @@ struct Words {
   /// Reads the next word as a value, with the parser that settings of this kind use.
   mutating func value<Value: Sendable>(
     _ expected: String, as kind: ValueKind<Value>
-  ) throws(Diagnostic) -> Value {
-    try value(expected) { (text) throws(Diagnostic) in try kind.parse(text) }
+  ) throws(WitanError) -> Value {
+    try value(expected) { (text) throws(WitanError) in try kind.parse(text) }
   }
 
   /// Reads the next word, and parses it. If that fails, the error is given the word's line and
   /// column.
   mutating func value<Value>(
-    _ expected: String, _ parse: (String) throws(Diagnostic) -> Value
-  ) throws(Diagnostic) -> Value {
+    _ expected: String, _ parse: (String) throws(WitanError) -> Value
+  ) throws(WitanError) -> Value {
     let here = self
     let text = try word(expected)
     do {

@@ -23,7 +23,7 @@ struct DisclosureRules: Sendable {
 
   /// Checks that a removed follower isn't sent the block that removed it, or a later one, unless it
   /// has been a member. Returns a description of the violation, or nil.
-  func faultOfFeed(_ step: Tracer.Output, by host: borrowing Host) -> String? {
+  func problemOfFeed(_ step: Tracer.Output, by host: borrowing Host) -> String? {
     guard case .message(.feed(let feed), let receiver?) = step,
       case .decision(let decision) = feed.body.content,
       let removal = removals[receiver], decision.sequence >= removal,
@@ -34,7 +34,7 @@ struct DisclosureRules: Sendable {
 
   /// Checks that a block or state of some epoch is sent only to a replica that is a member in that
   /// epoch or a later one. Returns a description of the violation, or nil.
-  func fault(of message: Message, to receiver: ReplicaID, by host: borrowing Host) -> String? {
+  func problem(of message: Message, to receiver: ReplicaID, by host: borrowing Host) -> String? {
     var first: Epoch?
     switch message {
     case .decision(let decision): first = decision.body.certificate.epoch

@@ -12,27 +12,27 @@ struct JournalWatch: Sendable {
 
   /// Adds a write that is beginning to the copy of the journal. Returns descriptions of what a
   /// restart during or after the write would get wrong.
-  mutating func faults(
+  mutating func problems(
     ofWriting records: [Journal.Record], isWhole: Bool, by host: inout Host,
     repliedUpTo: SequenceNumber
   ) -> [String] {
-    var faults: [String] = []
+    var problems: [String] = []
     // A crash may tear the write just after the checkpoint record of a new epoch. Check that a
     // replica that restarts from such a partial journal still satisfies its invariants.
     for case (let end, .checkpoint(let own)) in records.enumerated()
     where !isWhole && own.summary.epoch > journal.foundation?.summary.epoch ?? 0 {
       var partial = journal
       partial.absorb(contentsOf: records[...end])
-      guard let fault = host.invariantFault(afterRestartFrom: partial) else { continue }
-      faults.append("after a crash during this write, \(fault)")
+      guard let problem = host.violatedInvariant(afterRestartFrom: partial) else { continue }
+      problems.append("after a crash during this write, \(problem)")
     }
-    guard absorb(records, isWhole: isWhole) else { return faults }
+    guard absorb(records, isWhole: isWhole) else { return problems }
     if let loss = host.forgottenCommitment(inRestartFrom: journal) {
-      faults.append("in a restart it would forget \(loss)")
+      problems.append("in a restart it would forget \(loss)")
     } else if journal.lastLocked < repliedUpTo {
-      faults.append("in a restart it would forget blocks whose results it has sent")
+      problems.append("in a restart it would forget blocks whose results it has sent")
     }
-    return faults
+    return problems
   }
 
   /// Adds records to the copy of the journal, and returns whether a restored replica should be

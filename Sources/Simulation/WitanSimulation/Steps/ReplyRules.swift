@@ -10,7 +10,7 @@ struct ReplyRules: Sendable {
   private var numbers: [PublicKey: (number: UInt64, sequence: SequenceNumber, at: Micros)] = [:]
 
   /// The rule that a reply breaks, or nil.
-  func fault(of reply: Reply, afterExecuting executed: SequenceNumber) -> String? {
+  func problem(of reply: Reply, afterExecuting executed: SequenceNumber) -> String? {
     // Allow a reply to be one block ahead: the replies for a checkpoint's block are sent before the
     // replica counts that block as executed.
     reply.statement.sequence > executed.next
@@ -23,7 +23,7 @@ struct ReplyRules: Sendable {
   /// Other refusals aren't checked, because they may come from a block that is being executed
   /// again. Results sent at the same instant don't count as earlier, because refusals are signed in
   /// batches and can be overtaken.
-  func faultOfProbe(answeredBy reply: Reply, at now: Micros) -> String? {
+  func problemOfProbe(answeredBy reply: Reply, at now: Micros) -> String? {
     guard reply.body.number == 0, reply.body.outcome != .refused(.notServing),
       let replied = numbers[reply.body.client], replied.at < now,
       reply.statement.sequence.next < replied.sequence, reply.body.lastNumber < replied.number

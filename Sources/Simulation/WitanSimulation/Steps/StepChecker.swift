@@ -142,8 +142,8 @@ struct StepChecker: Sendable {
   /// of a failed view, and the revision of the mempool when a view begins.
   func checkAfterTimer(_ machine: inout Machine, on fabric: inout Fabric) {
     guard machine.tasks.isEmpty else { return }
-    let fault = records[machine.index].timeouts.fault(of: machine.host.engine.replica)
-    fabric.report(fault, kind: .timeout, at: machine.index)
+    let problem = records[machine.index].timeouts.problem(of: machine.host.engine.replica)
+    fabric.report(problem, kind: .timeout, at: machine.index)
 
     // No waiting request may exceed the size limit, because a request that fits into no block would
     // hold up all that follow it. The limit changes only between epochs, so epoch 0 needs no check.
@@ -211,12 +211,12 @@ struct StepChecker: Sendable {
   ) {
     let index = machine.index
     if machine.isHonest {
-      var fault = records[index].replies.fault(
+      var problem = records[index].replies.problem(
         of: reply, afterExecuting: machine.host.engine.replica.executed)
-      if fault == nil, !connections.isEmpty, machine.host.engine.tracer.isOn {
-        fault = records[index].replies.faultOfProbe(answeredBy: reply, at: fabric.now)
+      if problem == nil, !connections.isEmpty, machine.host.engine.tracer.isOn {
+        problem = records[index].replies.problemOfProbe(answeredBy: reply, at: fabric.now)
       }
-      fabric.report(fault, at: index)
+      fabric.report(problem, at: index)
     }
     records[index].replies.record(reply, at: fabric.now)
   }
@@ -234,8 +234,8 @@ struct StepChecker: Sendable {
     case .write(let written): checkWrite(written, isWhole: false, at: &machine, on: &fabric)
     case .rewrite(let written): checkWrite(written, isWhole: true, at: &machine, on: &fabric)
     case .send(let message, let receiver?):
-      let fault = disclosures.fault(of: message, to: receiver, by: machine.host)
-      fabric.report(fault, kind: .disclosure, at: machine.index)
+      let problem = disclosures.problem(of: message, to: receiver, by: machine.host)
+      fabric.report(problem, kind: .disclosure, at: machine.index)
     case .check(let frame): recordWaits(of: [frame], at: &machine, on: &fabric)
     case .checkInBackground(let frames): recordWaits(of: frames, at: &machine, on: &fabric)
     case .ask(.execute(let execution)):
@@ -287,10 +287,10 @@ struct StepChecker: Sendable {
     for step in steps {
       conformance?.record(step, of: member)
       reportDeviation(step.words, at: &machine, on: &fabric)
-      let fault = records[index].transfers.fault(
+      let problem = records[index].transfers.problem(
         of: step, at: &machine, among: fabric.names.count, in: genesis)
-      fabric.report(fault, at: index)
-      fabric.report(disclosures.faultOfFeed(step, by: machine.host), kind: .disclosure, at: index)
+      fabric.report(problem, at: index)
+      fabric.report(disclosures.problemOfFeed(step, by: machine.host), kind: .disclosure, at: index)
     }
   }
 
@@ -298,9 +298,9 @@ struct StepChecker: Sendable {
     _ written: [Journal.Record], isWhole: Bool, at machine: inout Machine, on fabric: inout Fabric
   ) {
     let replied = records[machine.index].replies.repliedUpTo
-    let faults = records[machine.index].journal?.faults(
+    let problems = records[machine.index].journal?.problems(
       ofWriting: written, isWhole: isWhole, by: &machine.host, repliedUpTo: replied)
-    for fault in faults ?? [] { fabric.report(fault, at: machine.index) }
+    for problem in problems ?? [] { fabric.report(problem, at: machine.index) }
   }
 
   /// Reports the rule of the specification that the last step broke, if any. The machine is then

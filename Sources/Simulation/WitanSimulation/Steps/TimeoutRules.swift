@@ -30,7 +30,7 @@ struct TimeoutRules: Sendable {
   }
 
   /// The rule that a replica breaks, or nil.
-  func fault(of replica: borrowing Replica) -> String? {
+  func problem(of replica: borrowing Replica) -> String? {
     if replica.backoff > suspicions {
       return "its time-out has doubled \(replica.backoff) times in \(suspicions) failed views"
     }

@@ -15,7 +15,7 @@ struct TransferRules: Sendable {
   private var knownEpoch: Epoch = 0
 
   /// The rule that a step breaks, or nil.
-  mutating func fault(
+  mutating func problem(
     of step: Tracer.Output, at machine: inout Machine, among machineCount: Int, in genesis: Genesis
   ) -> String? {
     switch step {

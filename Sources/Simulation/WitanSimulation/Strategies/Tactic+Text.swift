@@ -54,7 +54,7 @@ extension Tactic: CustomStringConvertible {
 
   /// Parses a tactic from its first word, `verb`, and the words that follow. Returns nil if no
   /// tactic begins with that verb.
-  init?(verb: String, _ words: inout Words) throws(Diagnostic) {
+  init?(verb: String, _ words: inout Words) throws(WitanError) {
     switch verb {
     case "omit": self = .omit(try Self.kinds(&words))
     case "ignore": self = .ignore(try Self.kinds(&words))
@@ -76,24 +76,24 @@ extension Tactic: CustomStringConvertible {
     }
   }
 
-  static func kinds(_ words: inout Words) throws(Diagnostic) -> MessageKinds {
-    try words.value("a kind of message") { (text) throws(Diagnostic) in
+  static func kinds(_ words: inout Words) throws(WitanError) -> MessageKinds {
+    try words.value("a kind of message") { (text) throws(WitanError) in
       try MessageKinds(parsing: text)
     }
   }
 
-  private static func percent(_ words: inout Words) throws(Diagnostic) -> UInt64 {
+  private static func percent(_ words: inout Words) throws(WitanError) -> UInt64 {
     try words.expect("by")
-    return try words.value("a percentage") { (text) throws(Diagnostic) in
+    return try words.value("a percentage") { (text) throws(WitanError) in
       guard text.hasSuffix("%") else {
-        throw Diagnostic(
+        throw WitanError(
           "isn't a percentage", remedy: "give a share of the view time-out, like 75%")
       }
       return try UInt64(parsing: String(text.dropLast()), in: 1...1_000)
     }
   }
 
-  private static func period(_ words: inout Words) throws(Diagnostic) -> Micros {
+  private static func period(_ words: inout Words) throws(WitanError) -> Micros {
     try words.expect("every")
     return try words.value("a time", as: ValueKind.duration(periods))
   }
@@ -116,17 +116,17 @@ extension MessageKinds: CustomStringConvertible {
 
   private static let allBut = "all-but-"
 
-  fileprivate init(parsing text: String) throws(Diagnostic) {
+  fileprivate init(parsing text: String) throws(WitanError) {
     guard !text.hasPrefix(Self.allBut) else {
       let others = try MessageKinds(list: String(text.dropFirst(Self.allBut.count)))
-      guard others != .all else { throw Diagnostic("is empty", remedy: "give some kinds") }
+      guard others != .all else { throw WitanError("is empty", remedy: "give some kinds") }
       self.init(Self.each.filter { !others.contains($0) })
       return
     }
     try self.init(list: text)
   }
 
-  private init(list text: String) throws(Diagnostic) {
+  private init(list text: String) throws(WitanError) {
     var kinds: [StatementKind?] = []
     for word in text.split(separator: ",", omittingEmptySubsequences: false).map(String.init) {
       if word == "all" {
@@ -135,7 +135,7 @@ extension MessageKinds: CustomStringConvertible {
         kinds.append(Self.each[index])
       } else {
         let guess = Suggestion.remedy(for: word, among: Self.names)
-        throw Diagnostic(
+        throw WitanError(
           "isn't a list of kinds of message",
           remedy: guess ?? "give all, or some of \(Self.names.joined(separator: ","))")
       }
@@ -148,7 +148,7 @@ extension Words {
   /// Reads the name of one of the cases of an enumeration.
   mutating func choice<Value: CaseIterable & RawRepresentable<String> & Sendable>(
     _ expected: String
-  ) throws(Diagnostic) -> Value {
+  ) throws(WitanError) -> Value {
     try value(expected, as: ValueKind<Value>.oneOf())
   }
 }

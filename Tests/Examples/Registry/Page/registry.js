@@ -50,7 +50,7 @@ async function publish(client) {
   return lookUp(client)
 }
 
-const headlines = { Unproved: "Don't trust this gateway", Refused: 'The registry has refused this' }
+const headlines = { VerificationError: "Don't trust this gateway", RefusedError: 'The registry has refused this' }
 
 for (const [id, action] of [['look-up', lookUp], ['publish', publish]]) {
   field(id).onsubmit = async event => {

@@ -68,7 +68,7 @@ enum CountedReads {
       if try map.treeCount(for: written[0]) == trees { return roots[0] }
       written = keys(16_384, &draw)
     }
-    throw Diagnostic.environment(
+    throw WitanError.environment(
       "the state never has \(trees) trees", remedy: "please report this bug")
   }
 }

@@ -12,7 +12,7 @@ final class Etcd {
 
   static func version() throws -> String {
     guard let line = try? output(of: "etcd", "--version").split(separator: "\n").first else {
-      throw Diagnostic.environment("etcd isn't installed", remedy: "run .ci/setup --peers")
+      throw WitanError.environment("etcd isn't installed", remedy: "run .ci/setup --peers")
     }
     return line.replacing(" Version:", with: "") + ""
   }
@@ -74,7 +74,7 @@ final class Etcd {
       if metrics?.contains("\netcd_server_is_leader 1") == true { return port + attempt % 4 }
       Thread.sleep(forTimeInterval: 0.1)
     }
-    throw Diagnostic.environment(
+    throw WitanError.environment(
       "etcd has no leader, or curl is missing", remedy: "run .ci/setup --peers")
   }
 

@@ -35,7 +35,7 @@ struct HTTPLoad {
       guard !report.contains("failed: "), !report.contains("Socket errors"),
         let rate = report.firstMatch(of: /Requests\/sec: *([0-9.]+)/).flatMap({ Double($0.1) })
       else {
-        throw Diagnostic.environment(
+        throw WitanError.environment(
           "wrk has failed at \(url): \(report.suffix(400))", remedy: "run .ci/setup --peers")
       }
       return rate

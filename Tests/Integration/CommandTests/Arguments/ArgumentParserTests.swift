@@ -6,13 +6,13 @@ import WitanSimulation
 @testable import WitanText
 
 struct ArgumentParserTests {
-  private func parse(_ arguments: String...) throws(Diagnostic) -> Sample.Options {
+  private func parse(_ arguments: String...) throws(WitanError) -> Sample.Options {
     var options = Sample.Options()
     try ArgumentParser(parameters: Sample.parameters).parse(arguments, into: &options)
     return options
   }
 
-  private func fault(_ arguments: String...) -> Diagnostic? {
+  private func fault(_ arguments: String...) -> WitanError? {
     var options = Sample.Options()
     do {
       try ArgumentParser(parameters: Sample.parameters).parse(arguments, into: &options)
@@ -57,7 +57,7 @@ struct ArgumentParserTests {
   func `invalid options are refused`(_ line: String, _ problem: String, _ remedy: String) {
     var options = Sample.Options()
     let words = ["a"] + line.split(separator: " ").map(String.init)
-    #expect(throws: Diagnostic(problem, remedy: remedy)) {
+    #expect(throws: WitanError(problem, remedy: remedy)) {
       try ArgumentParser(parameters: Sample.parameters).parse(words, into: &options)
     }
   }
@@ -73,7 +73,7 @@ struct ArgumentParserTests {
   }
 
   @Test func `missing and surplus operands are refused`() throws {
-    #expect(fault() == Diagnostic("SOURCE is missing", remedy: "give where it comes from"))
+    #expect(fault() == WitanError("SOURCE is missing", remedy: "give where it comes from"))
     var one = Sample.Options()
     let parser = ArgumentParser<Sample.Options>(parameters: [
       .operand(\.source, .file, isRequired: false, "a file")
@@ -81,7 +81,7 @@ struct ArgumentParserTests {
     try parser.parse([], into: &one)
     #expect(one.source == nil)
     #expect(
-      throws: Diagnostic("unexpected argument b", remedy: "remove it")
+      throws: WitanError("unexpected argument b", remedy: "remove it")
     ) { try parser.parse(["a", "b"], into: &one) }
   }
 

@@ -312,7 +312,9 @@ struct ExperimentTests {
     let session = Session("experiment", file, "--out", path("out"), "--json")
     #expect(session.code == .success, "\(session.errors)")
     let point = try JSON(parsing: session.output)["points"]?.array?.first
-    guard case .object(let figures)? = point?["figures"] else { throw Malformed.invalid("figures") }
+    guard case .object(let figures)? = point?["figures"] else {
+      throw FormatError.invalid("figures")
+    }
     let help = Session(line: "\(command) --help").output
     let settings = Set(help.matches(of: /\n  --([a-z0-9-]+)/).map { String($0.1) }).sorted()
     let columns = ExperimentTables.columns(settings: settings, figures: figures.map(\.key))

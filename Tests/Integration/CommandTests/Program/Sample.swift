@@ -47,12 +47,12 @@ enum Sample {
         "box", .run, "open or shut a box",
         examples: [Example("sample box open", "opens"), Example("sample box shut", "shuts")],
         subcommands: [leaf("open"), leaf("shut")]),
-      leaf("fail", throwing: Diagnostic.environment("the disk is full", remedy: "free some space")),
+      leaf("fail", throwing: WitanError.environment("the disk is full", remedy: "free some space")),
       leaf(
         "misread",
-        throwing: Diagnostic(
+        throwing: WitanError(
           "a number is missing", remedy: "write one",
-          at: Diagnostic.Location(file: "in.json", line: 3))),
+          at: WitanError.Location(file: "in.json", line: 3))),
     ])
 
   private static func leaf(_ name: String, throwing error: (any Error)? = nil) -> Command {

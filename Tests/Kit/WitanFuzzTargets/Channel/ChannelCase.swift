@@ -74,7 +74,7 @@ struct ChannelCase: DrawnCase {
     try? TLSContext(chain: .zero, secret: $0)
   }
 
-  func check(_ trace: inout StateTrace) throws(Finding) {
+  func check(_ trace: inout StateTrace) throws(FindingError) {
     let member = Self.secrets[1].publicKey
     guard let node = Self.node, let context = Self.peers[key.rawValue],
       let server = try? Channel(
@@ -83,7 +83,7 @@ struct ChannelCase: DrawnCase {
       let peer = try? Channel(
         context, .client(purpose, server: Self.secrets[0].publicKey), queueLimit: 1 << 22,
         frameLimit: { _ in Self.frameLimit })
-    else { throw Finding("setup", "OpenSSL refuses the keys") }
+    else { throw FindingError("setup", "OpenSSL refuses the keys") }
     var connection = Connection(peer: peer, server: server)
     for step in steps + [.exchange(1 << 14)] {
       guard connection.perform(step) else { break }

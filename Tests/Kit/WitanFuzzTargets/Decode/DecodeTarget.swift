@@ -3,7 +3,7 @@ extension FuzzTarget {
   static let decode = FuzzTarget(
     "Decode", "Every serialisation format: messages, journal records, claims, files.",
     dictionary: Format.dictionary, examples: Format.inputs
-  ) { (bytes) throws(Finding) in
+  ) { (bytes) throws(FindingError) in
     guard let first = bytes.first, Int(first) < Format.all.count else { return false }
     return try Format.all[Int(first)].check(Array(bytes.dropFirst()))
   }

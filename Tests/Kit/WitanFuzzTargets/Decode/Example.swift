@@ -128,14 +128,14 @@ enum Example {
   // MARK: Journal
 
   static var checkpoint: CheckpointRecord {
-    get throws(Malformed) {
+    get throws(FormatError) {
       try CheckpointRecord(of: change.certificate.summary, before: change.members)
     }
   }
 
   /// A record of each kind.
   static var records: [Journal.Record] {
-    get throws(Malformed) {
+    get throws(FormatError) {
       [
         .preparing(ViewID(1, in: 0)), .block(blocks[0]), .viewChange(leaving(3)),
         .opened(newView),

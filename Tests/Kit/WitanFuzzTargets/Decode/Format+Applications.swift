@@ -14,7 +14,7 @@ extension Format {
         KeyValueStore.values[[7]].operation,
         Reading.question(for: [[7], [8]].map { KeyValueStore.values[$0].operation }),
       ]
-    ) { (bytes) throws(Finding) in
+    ) { (bytes) throws(FindingError) in
       guard !bytes.isEmpty, var store = try? Deployment(KeyValueStore()),
         let write = try? CBOR.encode(KeyValueStore.Command.put(key: [7], value: [1]))
       else { return false }

@@ -27,7 +27,7 @@ extension Format {
 extension Example {
   /// A satisfiable claim that spends from two accounts.
   static var claim: SignedClaim {
-    get throws(Malformed) {
+    get throws(FormatError) {
       let parties = [network.client(1), network.client(2)]
       let claim = try Claim(
         "nine has a root", script: Array("(declare-const x Int)\n(assert (= (* x x) 9))\n".utf8),
@@ -45,7 +45,7 @@ extension Example {
   }
 
   static var falseEndorsement: FalseVote {
-    get throws(Malformed) {
+    get throws(FormatError) {
       let request = blocks[0].requests[1]
       return FalseVote(
         proved: network.sign(.proved(request.digest, in: 0, at: 1), by: 2), request: request,

@@ -3,7 +3,7 @@ import WitanCrypto
 
 extension Format {
   static let core: [Format] = [
-    Format(Message.self, examples: Example.messages) { (message) throws(Finding) in
+    Format(Message.self, examples: Example.messages) { (message) throws(FindingError) in
       // Verification must not trap, whether or not the signature is valid.
       _ = try? TestNetwork.four.verifier.verify(message)
     },
@@ -34,7 +34,7 @@ extension Format {
     Format(Parameters.self, examples: [Parameters()]),
     Format(Membership.self, examples: [TestNetwork.four.members]),
     Format(CheckpointRecord.self, examples: [try Example.checkpoint]),
-    Format(Evidence.self, examples: Example.evidence) { (evidence) throws(Finding) in
+    Format(Evidence.self, examples: Example.evidence) { (evidence) throws(FindingError) in
       _ = try? evidence.verify(by: TestNetwork.four.verifier)
     },
   ]
@@ -43,15 +43,15 @@ extension Format {
     Format(Lock.self, examples: Example.locks),
     Format(SignatureSet.self, examples: [Example.stable.signatures]),
     Format(CommitCertificate.self, examples: [Example.decision.certificate]) {
-      (certificate) throws(Finding) in
-      _ = TestNetwork.four.verifier.fault(of: certificate)
+      (certificate) throws(FindingError) in
+      _ = TestNetwork.four.verifier.validationError(of: certificate)
     },
     Format(CheckpointCertificate.self, examples: [Example.stable]) {
-      (certificate) throws(Finding) in
-      _ = TestNetwork.four.verifier.fault(of: certificate)
+      (certificate) throws(FindingError) in
+      _ = TestNetwork.four.verifier.validationError(of: certificate)
     },
-    Format(EpochChange.self, examples: [Example.change]) { (change) throws(Finding) in
-      _ = TestNetwork.four.verifier.fault(of: change)
+    Format(EpochChange.self, examples: [Example.change]) { (change) throws(FindingError) in
+      _ = TestNetwork.four.verifier.validationError(of: change)
     },
   ]
 }

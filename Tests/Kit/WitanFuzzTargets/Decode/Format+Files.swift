@@ -31,11 +31,11 @@ extension Format {
     },
     Format(
       "ClaimFile", examples: [ClaimFile.text(of: try Example.claim.claim)]
-    ) { (bytes) throws(Finding) in
+    ) { (bytes) throws(FindingError) in
       guard let file = try? ClaimFile(bytes, title: "") else { return false }
       let written = ClaimFile.text(of: file.claim)
       guard let again = try? ClaimFile(written, title: "") else {
-        throw Finding(
+        throw FindingError(
           "round trip", "a claim file can't be parsed: \(String(decoding: written, as: UTF8.self))")
       }
       try expect(again.claim == file.claim, "round trip", "a claim file parses to another claim")
@@ -47,7 +47,7 @@ extension Format {
 
   static let states: [Format] = [
     Format(Page.self, examples: TestNetwork.state.pages + [try Example.innerPage]) {
-      (page) throws(Finding) in StateProof([page]).readAndChange()
+      (page) throws(FindingError) in StateProof([page]).readAndChange()
     },
     Format(StateChunk.self, examples: [Example.chunk]),
   ]

@@ -6,11 +6,11 @@ import WitanProofs
 extension Format {
   static let ledger: [Format] = [
     Format(StateProof.self, examples: [StateProof(TestNetwork.state.pages)]) {
-      (proof) throws(Finding) in proof.readAndChange()
+      (proof) throws(FindingError) in proof.readAndChange()
     },
     Format(LedgerOperation.self, examples: try Example.operations),
     Format(StateTransition.self, examples: [try Example.ledger.transition]) {
-      (transition) throws(Finding) in
+      (transition) throws(FindingError) in
       _ = try? transition.rooted.check(on: transition.chain)
     },
     Format(LedgerProof.self, examples: [try LedgerProof(of: .supply, in: Example.ledger.state)]),
@@ -78,7 +78,7 @@ extension Example {
         height: 1, previous: network.chain, proposer: 0, timestamp: 1, epoch: 0, requests: [request]
       )
       guard try ledger.execute([request], in: block.header) == [.done] else {
-        throw Finding("example", "the ledger refuses a request")
+        throw FindingError("example", "the ledger refuses a request")
       }
       return ledger
     }

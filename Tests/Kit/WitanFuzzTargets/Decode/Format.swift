@@ -6,17 +6,17 @@ struct Format: Sendable {
   /// Encoded examples. Random bytes never contain valid digests and signatures.
   let examples: @Sendable () throws -> [[UInt8]]
   /// Decodes and checks an input. Returns false if it can't be decoded.
-  let check: @Sendable ([UInt8]) throws(Finding) -> Bool
+  let check: @Sendable ([UInt8]) throws(FindingError) -> Bool
 
   /// A canonical format: decoded values encode to the same bytes, and truncated or extended inputs
   /// are rejected.
   init<Value: Canonical & Equatable & SendableMetatype>(
     _ type: Value.Type, named name: String? = nil,
     examples: @escaping @autoclosure @Sendable () throws -> [Value?],
-    also: @escaping @Sendable (Value) throws(Finding) -> Void = { _ in }
+    also: @escaping @Sendable (Value) throws(FindingError) -> Void = { _ in }
   ) {
     let name = name ?? "\(type)"
-    self.init(name, examples: try examples().map { $0?.encoded }) { (bytes) throws(Finding) in
+    self.init(name, examples: try examples().map { $0?.encoded }) { (bytes) throws(FindingError) in
       guard let value = try? Value(decoding: bytes) else { return false }
       try expect(
         value.encoded == bytes, "canonicity", "\(name) decodes bytes that it wouldn't encode")
@@ -40,12 +40,12 @@ struct Format: Sendable {
   /// A format with its own check. Nil examples are errors.
   init(
     _ name: String, examples: @escaping @autoclosure @Sendable () throws -> [[UInt8]?],
-    check: @escaping @Sendable ([UInt8]) throws(Finding) -> Bool
+    check: @escaping @Sendable ([UInt8]) throws(FindingError) -> Bool
   ) {
     self.name = name
     self.examples = {
       try examples().map { example in
-        guard let example else { throw Finding("example", "\(name) has a nil example") }
+        guard let example else { throw FindingError("example", "\(name) has a nil example") }
         return example
       }
     }
@@ -57,13 +57,13 @@ struct Format: Sendable {
     _ name: String, example: String, reading read: @escaping @Sendable (String) -> Value?,
     writing write: @escaping @Sendable (Value) -> String
   ) -> Format {
-    Format(name, examples: [Array(example.utf8)]) { (bytes) throws(Finding) in
+    Format(name, examples: [Array(example.utf8)]) { (bytes) throws(FindingError) in
       guard let text = String(validating: bytes, as: UTF8.self), let value = read(text) else {
         return false
       }
       let written = write(value)
       guard let again = read(written) else {
-        throw Finding("round trip", "\(name) can't parse its own text: \(written)")
+        throw FindingError("round trip", "\(name) can't parse its own text: \(written)")
       }
       try expect(again == value, "round trip", "\(name) parses to another value: \(written)")
       try expect(

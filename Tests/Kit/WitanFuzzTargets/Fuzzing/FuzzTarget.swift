@@ -16,7 +16,7 @@ public struct FuzzTarget: Sendable {
     case passed
     /// The bytes aren't a valid case.
     case invalid
-    case found(Finding)
+    case found(FindingError)
   }
 
   /// The name in commands and folders.
@@ -29,7 +29,7 @@ public struct FuzzTarget: Sendable {
   private let makeExamples: @Sendable () -> [[UInt8]]
 
   private enum Input: Sendable {
-    case bytes(@Sendable ([UInt8]) throws(Finding) -> Bool)
+    case bytes(@Sendable ([UInt8]) throws(FindingError) -> Bool)
     case choices(any DrawnCase.Type)
   }
 
@@ -37,7 +37,7 @@ public struct FuzzTarget: Sendable {
   public init(
     _ name: String, _ summary: String, dictionary: [[UInt8]] = [],
     examples: @escaping @autoclosure @Sendable () -> [[UInt8]] = [],
-    check: @escaping @Sendable ([UInt8]) throws(Finding) -> Bool
+    check: @escaping @Sendable ([UInt8]) throws(FindingError) -> Bool
   ) {
     self.name = name
     self.summary = summary
@@ -59,7 +59,7 @@ public struct FuzzTarget: Sendable {
   public var examples: [[UInt8]] { makeExamples() }
 
   public func run(_ bytes: [UInt8], noting trace: inout StateTrace) -> Outcome {
-    do throws(Finding) {
+    do throws(FindingError) {
       switch input {
       case .bytes(let check): return try check(bytes) ? .passed : .invalid
       case .choices(let type):
@@ -101,7 +101,7 @@ public struct FuzzTarget: Sendable {
         return .passed
       }
       var trace = StateTrace()
-      do throws(Finding) { try drawn.check(&trace) } catch {
+      do throws(FindingError) { try drawn.check(&trace) } catch {
         return .failed(error.kind, recording)
       }
       return .passed
@@ -121,11 +121,11 @@ public protocol DrawnCase: CustomStringConvertible, SendableMetatype {
   init?(drawing draw: inout Draw)
 
   /// Runs the case, records the states that it reaches, and throws a finding if a check fails.
-  func check(_ trace: inout StateTrace) throws(Finding)
+  func check(_ trace: inout StateTrace) throws(FindingError)
 }
 
 /// A failed check.
-public struct Finding: Error, Equatable, Sendable, CustomStringConvertible {
+public struct FindingError: Error, Equatable, Sendable, CustomStringConvertible {
   /// The kind of failure. It stays the same while a case is shrunk.
   public let kind: String
   public let detail: String
@@ -159,7 +159,8 @@ public struct StateTrace: Sendable {
   }
 }
 
-func expect(_ condition: Bool, _ kind: String, _ detail: @autoclosure () -> String) throws(Finding)
+func expect(_ condition: Bool, _ kind: String, _ detail: @autoclosure () -> String)
+  throws(FindingError)
 {
-  guard condition else { throw Finding(kind, detail()) }
+  guard condition else { throw FindingError(kind, detail()) }
 }

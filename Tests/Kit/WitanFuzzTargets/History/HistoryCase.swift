@@ -85,13 +85,13 @@ struct HistoryCase: DrawnCase {
 
   var description: String { copies.map { "\($0)" }.joined(separator: "\n") }
 
-  func check(_ trace: inout StateTrace) throws(Finding) {
+  func check(_ trace: inout StateTrace) throws(FindingError) {
     guard let own = Recording.own, let foreign = Recording.foreign, own.blocks.count >= 14 else {
-      throw Finding("recording", "the simulated network has no history")
+      throw FindingError("recording", "the simulated network has no history")
     }
     let files = copies.indices.flatMap { self.files(of: $0, own, foreign) }
     let (blocks, report): ([String], HistoryReport)
-    do { (blocks, report) = try own.read(files) } catch { throw Finding("error", "\(error)") }
+    do { (blocks, report) = try own.read(files) } catch { throw FindingError("error", "\(error)") }
 
     try expect(own.blocks.starts(with: blocks), "forgery", "an entry is false: \(report)")
     try expect(report.fork == nil, "fork", "a fork is reported without a quorum's signatures")

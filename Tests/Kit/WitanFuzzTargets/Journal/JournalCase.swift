@@ -38,7 +38,7 @@ struct JournalCase: DrawnCase {
     entries.map { "\($0)" }.joined(separator: "\n")
   }
 
-  func check(_ trace: inout StateTrace) throws(Finding) {
+  func check(_ trace: inout StateTrace) throws(FindingError) {
     var parameters = Parameters.withoutDelays
     parameters.checkpointInterval = interval
     parameters.window = 4
@@ -64,7 +64,7 @@ struct JournalCase: DrawnCase {
   /// Recovery must not depend on when, or how often, a journal is compacted.
   private func checkCompaction(
     _ recovery: Journal.Recovery, of records: [Journal.Record]
-  ) throws(Finding) {
+  ) throws(FindingError) {
     let compacted = recovery.compacted
     try expect(
       Journal.Recovery(compacted).compacted == compacted, "compaction",

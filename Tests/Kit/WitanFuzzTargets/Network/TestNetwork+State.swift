@@ -64,7 +64,7 @@ extension TestNetwork {
 
 extension CheckpointRecord {
   /// Witan makes records only of a replica's own state, so this one is decoded.
-  init(of summary: CheckpointSummary, before next: Membership? = nil) throws(Malformed) {
+  init(of summary: CheckpointSummary, before next: Membership? = nil) throws(FormatError) {
     var writer = ByteWriter()
     writer.write(summary)
     writer.write(next)

@@ -35,7 +35,7 @@ struct QueueCase: DrawnCase {
 
   var description: String { steps.map { "\($0)" }.joined(separator: "\n") }
 
-  func check(_ trace: inout StateTrace) throws(Finding) {
+  func check(_ trace: inout StateTrace) throws(FindingError) {
     var model = QueueModel()
     for step in steps {
       switch step {
@@ -79,7 +79,7 @@ private struct QueueModel {
     lanes[sender].append(item)
   }
 
-  mutating func serve() throws(Finding) {
+  mutating func serve() throws(FindingError) {
     guard let item = queue.next() else {
       return try expect(lanes.allSatisfy(\.isEmpty), "service", "a waiting item isn't served")
     }
@@ -94,14 +94,14 @@ private struct QueueModel {
     }
   }
 
-  mutating func withdraw(at place: Int, of sender: Int) throws(Finding) {
+  mutating func withdraw(at place: Int, of sender: Int) throws(FindingError) {
     guard !lanes[sender].isEmpty else { return }
     let item = lanes[sender].remove(at: place % lanes[sender].count)
     let removed = [queue.remove(tickets[item.number]), queue.remove(tickets[item.number])]
     try expect(removed == [item, nil], "ticket", "the ticket of \(item) gave \(removed)")
   }
 
-  mutating func evict(beyond room: Int, oldest: Bool) throws(Finding) {
+  mutating func evict(beyond room: Int, oldest: Bool) throws(FindingError) {
     while let item = queue.evict(beyond: room, oldest: oldest) {
       let sizes = sizes
       let lane = lanes[item.sender]

@@ -34,7 +34,7 @@ struct ReplicaCase: DrawnCase {
     return ([heading] + steps.map { "\($0)" }).joined(separator: "\n")
   }
 
-  func check(_ trace: inout StateTrace) throws(Finding) {
+  func check(_ trace: inout StateTrace) throws(FindingError) {
     guard var driver = ReplicaDriver(parameters) else { return }
     for (index, step) in steps.enumerated() {
       try driver.perform(step)

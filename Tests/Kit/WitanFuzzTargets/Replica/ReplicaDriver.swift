@@ -66,7 +66,7 @@ struct ReplicaDriver: HostHarness {
 
   // MARK: Steps
 
-  mutating func perform(_ step: ReplicaStep) throws(Finding) {
+  mutating func perform(_ step: ReplicaStep) throws(FindingError) {
     switch step {
     case .timer(let isEarly):
       if !isEarly, let due = host.engine.timerDue { now = max(now, due) }
@@ -92,7 +92,7 @@ struct ReplicaDriver: HostHarness {
   }
 
   /// Answers all questions, finishes all writes, and audits everything that the replica sent.
-  mutating func conclude() throws(Finding) {
+  mutating func conclude() throws(FindingError) {
     for _ in 0..<64 {
       if !questions.isEmpty { answer(from: 0, false) }
       finishWriting()
@@ -109,7 +109,7 @@ struct ReplicaDriver: HostHarness {
   }
 
   /// Signatures cover every bit of a message.
-  private func expectRejection(of message: Message, flipping bit: Int) throws(Finding) {
+  private func expectRejection(of message: Message, flipping bit: Int) throws(FindingError) {
     var bytes = message.encoded
     bytes[bit * 37 / 8 % bytes.count] ^= 1 << UInt8(bit % 8)
     try expect(
@@ -193,7 +193,7 @@ struct ReplicaDriver: HostHarness {
     }
     var response = host.respond(to: question)
     if refuses, case .validated(let digest, _)? = response {
-      response = .validated(digest, .invalid(InvalidBlock(code: 9, "refused by the fuzzer")))
+      response = .validated(digest, .invalid(InvalidBlockError(code: 9, "refused by the fuzzer")))
     }
     if case .validated(let digest, .valid)? = response { checker.approve(digest) }
     if let response { handle(.response(response)) }
@@ -213,7 +213,7 @@ struct ReplicaDriver: HostHarness {
   }
 
   /// Restarts the replica. `kept` selects the part of an unfinished write that reached the disk.
-  private mutating func crash(_ kept: Int) throws(Finding) {
+  private mutating func crash(_ kept: Int) throws(FindingError) {
     var draw = Draw(seed: UInt64(kept))
     disk.losePower(&draw)
     writing = nil
@@ -228,14 +228,14 @@ struct ReplicaDriver: HostHarness {
         while try entries.next() != nil {}
       }
       host = try Self.host(network, journal: disk.journal, pages: disk.worker.pages, at: moment)
-    } catch { throw Finding("state", "the replica can't restart: \(error)") }
+    } catch { throw FindingError("state", "the replica can't restart: \(error)") }
     performActions()
   }
 
   // MARK: Invariants
 
-  private func checkInvariants() throws(Finding) {
-    if let fault = replica.invariantFault { throw Finding("invariant", fault) }
+  private func checkInvariants() throws(FindingError) {
+    if let invariant = replica.violatedInvariant { throw FindingError("invariant", invariant) }
     try expect(!hasReportedDamage, "state", "an intact state is reported as damaged")
     let exceeded = host.resourceUsage.exceeded
     try expect(

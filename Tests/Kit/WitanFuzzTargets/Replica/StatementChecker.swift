@@ -18,7 +18,7 @@ struct StatementChecker {
   private var left: [Epoch: View] = [:]
   /// Blocks that the application found valid, or that others prepared or decided.
   private var approved: Set<Digest> = []
-  private var contradiction: Finding?
+  private var contradiction: FindingError?
 
   init(_ network: TestNetwork) { audit = Audit(network.verifier) }
 
@@ -78,15 +78,15 @@ struct StatementChecker {
   }
 
   private mutating func report(_ kind: String, _ detail: String) {
-    contradiction = contradiction ?? Finding(kind, detail)
+    contradiction = contradiction ?? FindingError(kind, detail)
   }
 
-  func expectConsistency() throws(Finding) {
+  func expectConsistency() throws(FindingError) {
     if let contradiction { throw contradiction }
   }
 
   /// Checks that neither an audit nor the replica itself has evidence against it.
-  func conclude(_ replica: Replica) throws(Finding) {
+  func conclude(_ replica: Replica) throws(FindingError) {
     let verdict = audit.findings()
     try expect(!verdict.culprits.contains(name), "convicted", "by \(verdict.evidence)")
     try expect(

@@ -9,7 +9,7 @@ extension FuzzTarget {
   static let rpc = FuzzTarget(
     "Rpc", "JSON-RPC requests: responses must follow the protocol for any input.",
     dictionary: RpcChecks.words, examples: RpcChecks.bodies
-  ) { (bytes) throws(Finding) in
+  ) { (bytes) throws(FindingError) in
     let answer = RpcChecks.answer(bytes)
     try expect(
       answer == RpcChecks.answer(bytes), "purity", "the same request has two different responses")
@@ -80,7 +80,7 @@ enum RpcChecks {
   }
 
   static func answer(_ body: [UInt8]) -> [UInt8]? {
-    JSONRPC().answer(body) { (call) throws(RPCFailure) in
+    JSONRPC().answer(body) { (call) throws(RPCError) in
       if let operation = try door.operation(of: call) { return .bool(isSendable(operation)) }
       guard call.method == method.name else { throw .unknown(call.method, among: [method.name]) }
       return try method.call(call.parameters)
@@ -92,7 +92,7 @@ enum RpcChecks {
   }
 
   /// Checks a response, which is nil if there was none.
-  static func check(_ answer: [UInt8]?, to body: [UInt8]) throws(Finding) {
+  static func check(_ answer: [UInt8]?, to body: [UInt8]) throws(FindingError) {
     let asked = read(body)
     guard let answer else {
       // Invalid JSON and empty batches need a response.
@@ -101,10 +101,12 @@ enum RpcChecks {
         !calls.isEmpty && !calls.contains(where: awaitsAnswer), "silence",
         "a request has no response")
     }
-    guard let response = read(answer) else { throw Finding("answer", "the response isn't JSON") }
+    guard let response = read(answer) else {
+      throw FindingError("answer", "the response isn't JSON")
+    }
     if let calls = asked?.array, (1...JSONRPC().batchLimit).contains(calls.count) {
       guard let answers = response.array else {
-        throw Finding("batch", "a batch has a single response")
+        throw FindingError("batch", "a batch has a single response")
       }
       try expect(answers.count <= calls.count, "batch", "there are more responses than calls")
       try expect(
@@ -125,7 +127,7 @@ enum RpcChecks {
     asked["id"] != nil || asked["jsonrpc"] != "2.0" || asked["method"]?.string == nil
   }
 
-  private static func checkResponse(_ response: JSON, toOneOf calls: [JSON]) throws(Finding) {
+  private static func checkResponse(_ response: JSON, toOneOf calls: [JSON]) throws(FindingError) {
     try expect(response["jsonrpc"] == "2.0", "form", "the response has no version")
     let (result, error) = (response["result"], response["error"])
     try expect(
@@ -133,12 +135,12 @@ enum RpcChecks {
     try expect(result != false, "door", "the door accepts a command that members can't decode")
     if let error {
       guard case .integer(let code)? = error["code"] else {
-        throw Finding("form", "an error has no code")
+        throw FindingError("form", "an error has no code")
       }
       try expect((-32_768 ... -32_000).contains(code), "form", "the code \(code) isn't reserved")
       try expect(error["message"]?.string != nil, "form", "an error has no message")
     }
-    guard let id = response["id"] else { throw Finding("form", "the response has no id") }
+    guard let id = response["id"] else { throw FindingError("form", "the response has no id") }
     try expect(
       id == .null || calls.contains { $0["id"]?.text == id.text }, "identity",
       "no call has the id \(id.text)")

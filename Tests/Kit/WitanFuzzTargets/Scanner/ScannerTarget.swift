@@ -5,7 +5,7 @@ extension FuzzTarget {
   static let scanner = FuzzTarget(
     "Scanner", "SMT-LIB scripts: accepted ones must not make the solver read or write files.",
     dictionary: SMTWords.all, examples: SMTWords.scripts
-  ) { (bytes) throws(Finding) in
+  ) { (bytes) throws(FindingError) in
     guard bytes.count <= 4_096 else { return false }
     guard let script = try? Script(bytes) else { return true }
     try checkText(of: script)
@@ -17,7 +17,7 @@ extension FuzzTarget {
   /// Compares a script with two others: itself without one line, and itself with half of its
   /// assertions. If a receipt for one of those would count for the script, Z3 must not prove the one
   /// and refute the other.
-  private static func checkParts(of bytes: [UInt8]) throws(Finding) {
+  private static func checkParts(of bytes: [UInt8]) throws(FindingError) {
     guard let whole = try? Claim("", script: bytes, budget: 20_000),
       let content = ClaimContent(whole)
     else { return }
@@ -37,10 +37,10 @@ extension FuzzTarget {
   /// The text for the solver must be a valid script that is rewritten to itself. Otherwise the
   /// scanner and the solver could disagree about where a word ends, and forbidden commands would
   /// pass.
-  private static func checkText(of script: Script) throws(Finding) {
+  private static func checkText(of script: Script) throws(FindingError) {
     let text = script.solverText
     guard let again = try? Script(text) else {
-      throw Finding("rewriting", "the rewritten script is rejected: \(text)")
+      throw FindingError("rewriting", "the rewritten script is rejected: \(text)")
     }
     try expect(
       again.solverText == text, "rewriting", "rewriting it again changes the script: \(text)")
@@ -79,7 +79,7 @@ final class SolverSandbox: @unchecked Sendable {
   }
 
   /// Calls a closure in a new folder, and throws if it creates a file or prints something.
-  func check(_ body: () -> Void) throws(Finding) {
+  func check(_ body: () -> Void) throws(FindingError) {
     var folder = Self.template
     guard let before = getcwd(nil, 0), mkdtemp(&folder) != nil, chdir(folder) == 0 else {
       Self.end("can't create a folder for the solver")

@@ -6,7 +6,7 @@ import WitanNode
 /// A disk in memory, which knows what a power failure could undo. Paths are relative to its root.
 package final class MemoryFileSystem: FileSystem {
   /// The error of each call after the process has ended.
-  package struct Ended: Error {}
+  package struct ProcessEndedError: Error {}
 
   private final class Inode: OpenFile, @unchecked Sendable {
     // Unchecked: tests use one thread.
@@ -34,7 +34,7 @@ package final class MemoryFileSystem: FileSystem {
       bytes += repeatElement(0, count: max(0, offset - bytes.count))
       let written = added.prefix(room + bytes.count - offset)
       bytes.replaceSubrange(offset..<min(bytes.count, offset + written.count), with: written)
-      if written.count < added.count { throw DiskFull("the disk is full") }
+      if written.count < added.count { throw DiskFullError("the disk is full") }
     }
 
     func reserve(_ range: Range<Int>) throws {
@@ -42,7 +42,7 @@ package final class MemoryFileSystem: FileSystem {
       let missing = max(0, range.upperBound - bytes.count)
       // A real disk keeps the blocks that it has allocated before it became full.
       bytes += repeatElement(0, count: min(missing, room - room % system.sectorBytes))
-      if bytes.count < range.upperBound { throw DiskFull("the disk is full") }
+      if bytes.count < range.upperBound { throw DiskFullError("the disk is full") }
     }
 
     func sync() throws { try system.call { _ in durable = bytes } }
@@ -81,7 +81,7 @@ package final class MemoryFileSystem: FileSystem {
 
   private func change<Value>(_ body: (inout State) throws -> Value) throws -> Value {
     try state.withLock { state in
-      guard state.callsLeft > 0 else { throw Ended() }
+      guard state.callsLeft > 0 else { throw ProcessEndedError() }
       state.callsLeft -= 1
       return try body(&state)
     }
@@ -166,7 +166,9 @@ package final class MemoryFileSystem: FileSystem {
 
   package func names(in path: String) throws -> [String] {
     try call { state in
-      guard state.entries[path] != nil else { throw Finding("missing", "\(path) doesn't exist") }
+      guard state.entries[path] != nil else {
+        throw FindingError("missing", "\(path) doesn't exist")
+      }
       return state.entries.keys.filter { Self.parent(of: $0) == path }
         .map { String($0.dropFirst(path.count + 1)) }.sorted()
     }
@@ -180,7 +182,7 @@ package final class MemoryFileSystem: FileSystem {
 
   package func create(_ path: String) throws -> any OpenFile {
     try change { state in
-      guard state.entries[path] == nil else { throw Finding("overwrite", "\(path) exists") }
+      guard state.entries[path] == nil else { throw FindingError("overwrite", "\(path) exists") }
       let file = Inode(path, on: self)
       state.entries[path] = .file(file)
       return file

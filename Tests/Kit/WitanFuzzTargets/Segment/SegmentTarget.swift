@@ -22,7 +22,7 @@ extension FuzzTarget {
 
   /// The input is one segment, before and after an intact one. It must neither yield a false page, nor
   /// hide a true one, nor keep the store from being written.
-  @Sendable private static func checkSegment(_ bytes: [UInt8]) throws(Finding) -> Bool {
+  @Sendable private static func checkSegment(_ bytes: [UInt8]) throws(FindingError) -> Bool {
     let system = MemoryFileSystem()
     do {
       system.replace("state/1", with: bytes)
@@ -40,6 +40,6 @@ extension FuzzTarget {
       try expect(
         pages.allSatisfy { reopened.page($0.digest) == $0 }, "lost", "a new page is missing")
       return listed.count > 1
-    } catch { throw error as? Finding ?? Finding("error", "\(error)") }
+    } catch { throw error as? FindingError ?? FindingError("error", "\(error)") }
   }
 }

@@ -37,8 +37,10 @@ struct StateCase: DrawnCase {
     return (lines + questions.map { "\($0)" } + forgeries.map { "\($0)" }).joined(separator: "\n")
   }
 
-  func check(_ trace: inout StateTrace) throws(Finding) {
-    do { try run(&trace) } catch { throw error as? Finding ?? Finding("fault", "\(error)") }
+  func check(_ trace: inout StateTrace) throws(FindingError) {
+    do { try run(&trace) } catch {
+      throw error as? FindingError ?? FindingError("fault", "\(error)")
+    }
   }
 
   private func run(_ trace: inout StateTrace) throws {
@@ -123,7 +125,7 @@ struct StateCase: DrawnCase {
 
   private func checkTransfer(of target: PageTree, _ model: StateModel, to own: PageTree) throws {
     guard let fetched = try fetch(target, to: own) else {
-      throw Finding("transfer", "it doesn't end, although all pages were sent")
+      throw FindingError("transfer", "it doesn't end, although all pages were sent")
     }
     let whole = StateQuestion.range(from: [], below: nil)
     try expect(
@@ -144,7 +146,7 @@ struct StateCase: DrawnCase {
       switch try worker.perform(job).outcome {
       case .complete: return StateMap(root: target.root, in: worker.pages)
       case .missing(let digests, _): wanted += digests
-      case let outcome: throw Finding("transfer", "\(outcome)")
+      case let outcome: throw FindingError("transfer", "\(outcome)")
       }
       var pages = wanted.prefix(Bounds.chunkPages).compactMap(source.page)
       guard !pages.isEmpty else { return nil }

@@ -35,7 +35,7 @@ struct ViewChangeCase: DrawnCase {
       .joined(separator: "\n")
   }
 
-  func check(_ trace: inout StateTrace) throws(Finding) {
+  func check(_ trace: inout StateTrace) throws(FindingError) {
     var parameters = Parameters.withoutDelays
     parameters.checkpointInterval = 2
     parameters.window = 4
@@ -57,7 +57,7 @@ struct ViewChangeCase: DrawnCase {
     let isAccepted = try Self.accepts(
       .newView(newView), network, "new-view", "the new-view", reference.objection(to: newView))
     if isAccepted, named.allSatisfy({ reference.objection(to: $0) == nil }) {
-      let fault = network.verifier.fault(of: newView, restingOn: named)
+      let fault = network.verifier.validationError(of: newView, restingOn: named)
       let objection = reference.objection(to: newView, restingOn: named)
       try expect(
         (fault == nil) == (objection == nil), "opening",
@@ -71,7 +71,7 @@ struct ViewChangeCase: DrawnCase {
   /// Whether the verifier accepts a message. Throws unless the reference agrees.
   private static func accepts(
     _ message: Message, _ network: TestNetwork, _ kind: String, _ name: String, _ objection: String?
-  ) throws(Finding) -> Bool {
+  ) throws(FindingError) -> Bool {
     let isAccepted = (try? network.verifier.verify(message)) != nil
     try expect(
       isAccepted == (objection == nil), kind,

@@ -22,7 +22,7 @@ enum CaseSource: Codable, Sendable, Hashable {
 struct CaseResult: Codable, Sendable {
   enum Ending: Codable, Sendable {
     case passed, discarded
-    case failed(Failure)
+    case failed(PropertyError)
   }
 
   var ending: Ending
@@ -35,13 +35,13 @@ struct CaseResult: Codable, Sendable {
   var stack: CallStack?
 
   /// The result of a case that couldn't report its choices.
-  static func lost(_ source: CaseSource, _ failure: Failure) -> CaseResult {
+  static func lost(_ source: CaseSource, _ failure: PropertyError) -> CaseResult {
     CaseResult(
       ending: .failed(failure), recording: Recording(), log: .init(), seconds: 0, unrecorded: source
     )
   }
 
-  var failure: Failure? {
+  var failure: PropertyError? {
     if case .failed(let failure) = ending { failure } else { nil }
   }
   /// Whether it has failed, and is too slow for a search for further failures.
@@ -50,7 +50,7 @@ struct CaseResult: Codable, Sendable {
     if case .discarded = ending { true } else { false }
   }
   /// The outcome for the shrinker.
-  var outcome: Shrinker<Failure>.Outcome {
+  var outcome: Shrinker<PropertyError>.Outcome {
     failure.map { .failed($0, recording) } ?? .passedAfter(recording)
   }
 }
@@ -93,7 +93,7 @@ final class Attempt: Sendable {
       if let failure = log.all.failures.first {
         end(.failed(failure))
       } else {
-        end(error is Discard ? .discarded : .failed(Failure(error)))
+        end(error is DiscardError ? .discarded : .failed(PropertyError(error)))
       }
     }
   }

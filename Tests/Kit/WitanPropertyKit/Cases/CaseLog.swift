@@ -12,7 +12,7 @@ final class CaseLog: Sendable {
     var drawn: [String] = []
     /// The notes, for the report.
     var notes: [String] = []
-    var failures: [Failure] = []
+    var failures: [PropertyError] = []
     /// The step that was running, to explain a trap or a hang.
     var activity: String?
     /// Values that must be the same in another process.
@@ -29,7 +29,7 @@ final class CaseLog: Sendable {
 
   struct Output: Codable, Sendable {
     var value: String
-    var mismatch: Failure
+    var mismatch: PropertyError
   }
 
   struct Cover: Codable, Sendable {
@@ -57,14 +57,14 @@ final class CaseLog: Sendable {
   }
 
   func record(_ issue: Issue) {
-    let failure: Failure
+    let failure: PropertyError
     if let error = issue.error {
-      failure = Failure(error)
+      failure = PropertyError(error)
     } else if let location = issue.sourceLocation {
       let text = "\(issue)".replacing(" (error)", with: "")
-      failure = Failure(expectation: text, at: location)
+      failure = PropertyError(expectation: text, at: location)
     } else {
-      failure = Failure(kind: .expectation, identity: "\(issue.kind)", message: "\(issue)")
+      failure = PropertyError(kind: .expectation, identity: "\(issue.kind)", message: "\(issue)")
     }
     update { $0.failures.append(failure) }
   }
@@ -156,7 +156,7 @@ extension Draw {
   }
 
   /// Runs the case in a second process as well, where it must produce the same value.
-  package func expectSameInOtherProcess(_ value: String, else mismatch: Failure) {
+  package func expectSameInOtherProcess(_ value: String, else mismatch: PropertyError) {
     log?.update { $0.outputs.append(.init(value: value, mismatch: mismatch)) }
   }
 }

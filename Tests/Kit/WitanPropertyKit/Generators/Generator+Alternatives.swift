@@ -7,7 +7,7 @@ extension Generator {
   ) -> Self where Elements.Element == Value, Value: Sendable {
     let elements = Array(elements)
     return Generator("choice") { draw in
-      guard let element = draw.pick(elements) else { throw Discard() }
+      guard let element = draw.pick(elements) else { throw DiscardError() }
       return element
     }
   }
@@ -35,7 +35,7 @@ extension Generator {
     let generators = alternatives.map(\.1)
     let weights = alternatives.map { UInt64(max($0.0, 0)) }
     return Generator("alternative") { draw in
-      guard !generators.isEmpty else { throw Discard() }
+      guard !generators.isEmpty else { throw DiscardError() }
       let chosen = draw.choice(upTo: UInt64(generators.count - 1)) { seed in
         let total = weights.reduce(0, +)
         guard total > 0 else { return 0 }

@@ -126,7 +126,7 @@ extension Draw {
         return elements.count == count.upperBound
       }
     }
-    guard elements.count >= count.lowerBound else { throw Discard() }
+    guard elements.count >= count.lowerBound else { throw DiscardError() }
     return elements
   }
 

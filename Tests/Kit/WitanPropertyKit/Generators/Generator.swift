@@ -25,7 +25,7 @@ public struct Generator<Value>: Sendable {
   let label: StaticString
   let make: @Sendable (inout Draw) throws -> Value
 
-  /// A generator that calls a function. Throw ``Discard`` if there is no valid value.
+  /// A generator that calls a function. Throw ``DiscardError`` if there is no valid value.
   public init(
     _ label: StaticString = "value", _ make: @escaping @Sendable (inout Draw) throws -> Value
   ) {
@@ -66,19 +66,19 @@ public struct Generator<Value>: Sendable {
         let value = try draw.spanned(self)
         if try isIncluded(value) { return value }
       }
-      throw Discard()
+      throw DiscardError()
     }
   }
 }
 
 /// Ends a case that isn't valid. It neither passes nor fails.
-public struct Discard: Error, Hashable {
+public struct DiscardError: Error, Hashable {
   public init() {}
 }
 
 /// Discards the case unless a condition holds.
-public func assume(_ condition: Bool) throws(Discard) {
-  if !condition { throw Discard() }
+public func assume(_ condition: Bool) throws(DiscardError) {
+  if !condition { throw DiscardError() }
 }
 
 extension Draw {

@@ -46,7 +46,7 @@ struct CallStack: Codable, Sendable {
 
   /// Adds the innermost line with source code to a failure, and the reason of a trap that prints
   /// none. If that line is in one of Witan's libraries, it also adds the caller's own.
-  func explain(_ failure: inout Failure) {
+  func explain(_ failure: inout PropertyError) {
     let reason = "Swift runtime failure: "
     var isFirst = true
     for line in symbols.split(separator: "\n") {

@@ -67,7 +67,7 @@ final class CaseProcess {
       while process?.isRunning == true {
         guard .now < deadline else {
           stop()
-          return .lost(source, Failure(hangingFor: timeLimit))
+          return .lost(source, PropertyError(hangingFor: timeLimit))
         }
         usleep(2000)
       }
@@ -75,14 +75,14 @@ final class CaseProcess {
       let reason = process?.terminationReason
       stop()
       // A process that lost too many threads exits after its last response and is replaced.
-      if reason == .uncaughtSignal { return .lost(source, Failure(signal: status)) }
+      if reason == .uncaughtSignal { return .lost(source, PropertyError(signal: status)) }
     }
     return lost(source, "it ends without a response")
   }
 
   private func lost(_ source: CaseSource, _ why: String) -> CaseResult {
     let message = "can't run the case in another process: \(why)"
-    return .lost(source, Failure(kind: .trap, identity: "no process", message: message))
+    return .lost(source, PropertyError(kind: .trap, identity: "no process", message: message))
   }
 
   private func start() -> Bool {

@@ -26,12 +26,12 @@ enum CaseServer {
         request.source, isExplaining: request.isExplaining, limit: request.limit)
       printed.reset()
       let hangs = pool.run([attempt], watchdog: Watchdog(limit: request.timeLimit)) != nil
-      if hangs { attempt.end(.failed(Failure(hangingFor: request.timeLimit))) }
+      if hangs { attempt.end(.failed(PropertyError(hangingFor: request.timeLimit))) }
       guard var result = attempt.result else { break }
       if pool.threadsLeft == 0 {
         pools.removeFirst()
         if let signal = pool.signal {
-          result.ending = .failed(Failure(signal: signal, printed: printed.text))
+          result.ending = .failed(PropertyError(signal: signal, printed: printed.text))
         }
       }
       guard let response = try? JSONEncoder().encode(result),

@@ -67,7 +67,7 @@ final class CaseThreadPool: @unchecked Sendable {
     }
     for thread in present {
       guard let signal = thread.trap else { continue }
-      thread.current?.end(.failed(Failure(signal: signal)), stack: thread.stack)
+      thread.current?.end(.failed(PropertyError(signal: signal)), stack: thread.stack)
     }
     return nil
   }

@@ -68,7 +68,7 @@ extension Specification {
     let response = try await Self.perform(command, on: &system)
     let expected = apply(command)
     guard response == expected else {
-      throw Failure(
+      throw PropertyError(
         kind: .expectation, identity: "\(Self.self): \(caseName(command))",
         message: "\(swiftLiteral(command)) returned \(swiftLiteral(response)) "
           + "instead of \(swiftLiteral(expected))")

@@ -4,7 +4,7 @@ import WitanDraw
 public struct PropertyReport: Sendable, CustomStringConvertible {
   /// A shrunk failing case.
   public struct FailedCase: Sendable {
-    public var failure: Failure
+    public var failure: PropertyError
     /// The choices that reproduce the case; nil if the failure isn't about a single case.
     public var choices: Choices?
     /// The drawn values in order.
@@ -37,7 +37,8 @@ public struct PropertyReport: Sendable, CustomStringConvertible {
 
   /// Reports that the cases together cover too little.
   package mutating func fail(_ message: String) {
-    failures.append(.init(failure: Failure(kind: .coverage, identity: message, message: message)))
+    failures.append(
+      .init(failure: PropertyError(kind: .coverage, identity: message, message: message)))
   }
 
   public var description: String {
@@ -73,7 +74,7 @@ public struct PropertyReport: Sendable, CustomStringConvertible {
 }
 
 extension PropertyReport.FailedCase {
-  init(_ failure: Failure, _ choices: Choices, explainedBy result: CaseResult) {
+  init(_ failure: PropertyError, _ choices: Choices, explainedBy result: CaseResult) {
     self.init(failure: failure, choices: choices, drawn: result.log.drawn, notes: result.log.notes)
     shrinks = result.log.ownShrinking?.attempts ?? 0
     isMinimal = result.log.ownShrinking?.isFinished ?? false

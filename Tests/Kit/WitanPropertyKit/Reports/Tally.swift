@@ -42,14 +42,14 @@ struct Tally: Sendable {
   }
 
   /// Failures for required shares that are certainly missed.
-  func missed(ofAll isExhaustive: Bool) -> [Failure] {
+  func missed(ofAll isExhaustive: Bool) -> [PropertyError] {
     covers.sorted { $0.key < $1.key }.compactMap { name, cover in
       let interval = WilsonInterval(cover.count, of: cases)
       let share = isExhaustive ? Double(cover.count) / Double(max(cases, 1)) : interval.high
       guard share < cover.share else { return nil }
       let message =
         "only \(cover.count) of \(cases) cases are \"\(name)\"; \(percent(cover.share)) are required"
-      return Failure(kind: .coverage, identity: name, message: message)
+      return PropertyError(kind: .coverage, identity: name, message: message)
     }
   }
 

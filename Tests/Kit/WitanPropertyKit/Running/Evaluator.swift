@@ -65,7 +65,7 @@ final class Evaluator {
 
   /// Another process records the choices: the thread that hangs may still change them here.
   private func result(ofHanging source: CaseSource) -> CaseResult {
-    let failure = Failure(hangingFor: timeLimit)
+    let failure = PropertyError(hangingFor: timeLimit)
     announcer?.announce(.lost(source, failure))
     hasHung = true
     if let again = runInProcess(source, false), again.failure == failure { return again }

@@ -15,7 +15,7 @@ import XCTest
 /// ```
 ///
 /// A case fails when it throws an error, when an expectation isn't met, or when it traps. The
-/// failing case is shrunk and recorded as an issue. Throwing ``Discard`` ends a case without a
+/// failing case is shrunk and recorded as an issue. Throwing ``DiscardError`` ends a case without a
 /// result.
 ///
 /// Cases run on all cores. The cases and the report don't depend on the number of cores.

@@ -28,7 +28,9 @@ extension Runner {
   }
 
   /// Shrinks a case that fails only sometimes. Nil if it doesn't fail again.
-  private func examineRace(_ choices: Choices, _ failure: Failure) -> PropertyReport.FailedCase? {
+  private func examineRace(_ choices: Choices, _ failure: PropertyError) -> PropertyReport
+    .FailedCase?
+  {
     let rate = repeated(choices, failure, runs: 1_000)
     guard let last = rate.last else { return nil }
     var failed = shrink(last, failure, tries: min(500, 8 * rate.runs / rate.failures))
@@ -47,7 +49,7 @@ extension Runner {
 
   /// Repeats a case until it has failed often enough, within a tenth of the time for shrinking.
   private func repeated(
-    _ choices: Choices, _ failure: Failure, runs: Int, enough: Int = 10
+    _ choices: Choices, _ failure: PropertyError, runs: Int, enough: Int = 10
   ) -> Repetitions {
     let end = ContinuousClock.now + options.shrinkingTime / 10
     var all = Repetitions()
@@ -64,7 +66,7 @@ extension Runner {
 
   /// A candidate counts as failing if it fails in one of `tries` runs.
   private func shrink(
-    _ first: CaseResult, _ failure: Failure, tries: Int
+    _ first: CaseResult, _ failure: PropertyError, tries: Int
   ) -> PropertyReport.FailedCase {
     let end = ContinuousClock.now + options.shrinkingTime
     var best = first.recording.choices
@@ -118,7 +120,7 @@ extension Runner {
   }
 
   /// The difference between two runs with the same choices.
-  private func doubt(_ finding: Finding, _ again: CaseResult) -> Failure? {
+  private func doubt(_ finding: Finding, _ again: CaseResult) -> PropertyError? {
     let before = finding.failure.message
     let now: String? =
       if let failure = again.failure {
@@ -129,7 +131,7 @@ extension Runner {
         "then passed"
       }
     return now.map {
-      Failure(
+      PropertyError(
         kind: .flaky, identity: finding.failure.identity,
         message: "flaky: with the same choices the case failed, \($0). First failure: \(before)",
         place: finding.failure.place)

@@ -6,7 +6,7 @@ import WitanDraw
 struct Runner {
   /// A failure that isn't shrunk yet.
   struct Finding {
-    var failure: Failure
+    var failure: PropertyError
     var recording: Recording
     /// The source, if the choices aren't known.
     var unrecorded: CaseSource?
@@ -61,8 +61,8 @@ struct Runner {
     return report
   }
 
-  mutating func fail(_ kind: Failure.Kind, _ identity: String, _ message: String) {
-    let failure = Failure(kind: kind, identity: identity, message: message)
+  mutating func fail(_ kind: PropertyError.Kind, _ identity: String, _ message: String) {
+    let failure = PropertyError(kind: kind, identity: identity, message: message)
     report.failures.append(.init(failure: failure, choices: nil))
   }
 

@@ -15,10 +15,10 @@ public func withEvery<Elements: Sequence>(
   for element in elements {
     do {
       try body(element)
-    } catch is Discard {
+    } catch is DiscardError {
       continue
     } catch {
-      var failure = Failure(error)
+      var failure = PropertyError(error)
       failure.message = "\(name) = \(swiftLiteral(element)): \(failure.message)"
       throw failure
     }

@@ -30,7 +30,7 @@ final class ApplicationAttacker<App: ReplicatedApplication>: Sendable {
     _ clients: [TestClient],
     _ list: [Check<App>],
     at location: SourceLocation
-  ) throws(Diagnostic) {
+  ) throws(WitanError) {
     self.make = make
     self.clients = clients
     self.location = location
@@ -40,9 +40,9 @@ final class ApplicationAttacker<App: ReplicatedApplication>: Sendable {
       isUpgrade =
         checks.beginning == nil
         ? App.Former.self != NoApplication.self : first.revision < App.settings.revision
-    } catch { throw Diagnostic("\(error)", remedy: "see Documentation/Build/Upgrades.md") }
+    } catch { throw WitanError("\(error)", remedy: "see Documentation/Build/Upgrades.md") }
     guard checks.beginning == nil || checks.models.isEmpty else {
-      throw Diagnostic("a model can't begin with a recorded state", remedy: "leave out one of them")
+      throw WitanError("a model can't begin with a recorded state", remedy: "leave out one of them")
     }
     try NearMiss.check(make())
     var taken = Set(Adversaries.all.map(\.name) + [""])
@@ -50,17 +50,17 @@ final class ApplicationAttacker<App: ReplicatedApplication>: Sendable {
       guard name.allSatisfy({ $0.isLetter || $0.isNumber || $0 == "-" }),
         taken.insert(name).inserted
       else {
-        throw Diagnostic(
+        throw WitanError(
           "\(name.quoted) can't name an adversary",
           remedy: "give one word that no other adversary has, like late-voter")
       }
     }
     guard !clients.isEmpty, Set(clients).count == clients.count else {
-      throw Diagnostic(
+      throw WitanError(
         "the attack has no clients, or one of them twice", remedy: "give each its own name")
     }
     if let unknown = checks.excused.first(where: { !Self.kinds.contains($0) }) {
-      throw Diagnostic(
+      throw WitanError(
         "\(unknown.quoted) isn't a command, event or alarm",
         remedy: "give one of \(Self.kinds.joined(separator: ", "))")
     }
@@ -121,7 +121,7 @@ final class ApplicationAttacker<App: ReplicatedApplication>: Sendable {
   ) async -> PropertyReport {
     var report = await examine(options, name: "\(name) \(stage)", sourceLocation: location) {
       [self] draw in
-      do { try await body(&draw) } catch let failure as Failure
+      do { try await body(&draw) } catch let failure as PropertyError
         where failure.identity == "determinism"
       {
         isThorough.store(true, ordering: .relaxed)
@@ -183,7 +183,7 @@ final class ApplicationAttacker<App: ReplicatedApplication>: Sendable {
     else { return }
     draw.expectSameInOtherProcess(
       run.digest.hex,
-      else: Failure(
+      else: PropertyError(
         check: "determinism",
         "a second process gets other rows or replies; the application depends on "
           + "`hashValue`, on the order of a `Set` or `Dictionary`, or on the time zone"))
@@ -245,7 +245,7 @@ final class ApplicationAttacker<App: ReplicatedApplication>: Sendable {
     guard let step = try? CBOR.decode(Step<App>.self, from: bytes) else {
       // A saved case may be from an earlier version of the commands.
       try assume(chosen != nil)
-      throw Failure(check: "coding", "a command can't be decoded from its own encoding")
+      throw PropertyError(check: "coding", "a command can't be decoded from its own encoding")
     }
     return step
   }
@@ -318,7 +318,7 @@ final class ApplicationAttacker<App: ReplicatedApplication>: Sendable {
         }
       }
     }
-    if let violation = trial.verdict { throw Failure(violation) }
+    if let violation = trial.verdict { throw PropertyError(violation) }
   }
 
   // MARK: Shrinking

@@ -2,7 +2,7 @@
 extension CheckedRun {
   func checkTime(_ time: Duration, of block: BlockInput) throws {
     guard let limit = checks.timeLimit, time > limit, !block.requests.isEmpty else { return }
-    throw Failure(check: "time", "the last step took \(time); the limit is \(limit)")
+    throw PropertyError(check: "time", "the last step took \(time); the limit is \(limit)")
   }
 
   mutating func checkSize(after block: BlockInput, _ effect: BlockEffect) throws {
@@ -13,7 +13,7 @@ extension CheckedRun {
     sizes.limit += 16 * block.requests.reduce(0) { $0 + $1.operationBytes }
     let limit = checks.stateLimit ?? sizes.limit
     guard sizes.total > limit else { return }
-    throw Failure(
+    throw PropertyError(
       check: "size",
       "the rows have \(sizes.total) bytes, and \(limit) are allowed; bound the state, or set `.stateLimit(bytes:)`"
     )
@@ -27,7 +27,7 @@ extension CheckedRun {
         $0.value != nil && !listed.contains(RowRange(prefix: $0.key).prefix)
       })
     else { return }
-    throw Failure(
+    throw PropertyError(
       check: "tables",
       "'\(RowRange(prefix: row.key).table)' is written, but isn't among the `tables` of the settings"
     )
@@ -42,7 +42,7 @@ extension CheckedRun {
     for index in models.indices {
       let expected = try models[index].execute(block).replies.flatMap(CallResult.all)
       guard expected != effect.results else { continue }
-      throw Failure(
+      throw PropertyError(
         check: "model",
         "the last step returned \(words(effect.results)), but the model returned \(words(expected))"
       )
@@ -63,7 +63,7 @@ extension CheckedRun {
       return try copy.entries.map { [$0.key, $0.value] }
     }
     guard tables[0] != tables[1] else { return }
-    throw Failure(
+    throw PropertyError(
       check: "commuting", "\(text(first.command)) and \(text(step.command)) don't commute")
   }
 

@@ -33,7 +33,7 @@ extension CheckedRun {
       return state.deployment.answer(question, for: reader.key) ?? []
     }
     guard Set(answers).count == 1 else {
-      throw Failure(
+      throw PropertyError(
         check: "determinism",
         "two replicas gave different answers when \(call); `answer` depends on the order of a `Set` or `Dictionary`, the clock or a random number"
       )
@@ -41,7 +41,7 @@ extension CheckedRun {
     guard case .success(let bytes) = try CallResult(decoding: answers[0]) else { return }
     let answer = try CBOR.decode(App.Answer.self, from: bytes)
     if checks.answers.contains(where: { !$0(reader.key, query, answer, state) }) {
-      throw Failure(check: "answers", "\(call), and `.answers` rejects \(text(answer))")
+      throw PropertyError(check: "answers", "\(call), and `.answers` rejects \(text(answer))")
     }
   }
 
@@ -52,7 +52,7 @@ extension CheckedRun {
         return try
           (state.read(.rows(range: RowRange(start: start, end: end), limit: .max), as: reader.key)
           as RowList).keys
-      } catch Aborted.forbidden { return [] }
+      } catch AbortError.forbidden { return [] }
     }
     var inRanges = try Set(keys(from: table.start, below: table.end))
     for row in rows { try inRanges.formUnion(keys(from: row.key, below: table.end)) }
@@ -71,7 +71,7 @@ extension CheckedRun {
       let advice =
         checks.readers[table.prefix] == nil
         ? "correct `mayRead`, or make the table public" : "`.readers` says otherwise"
-      throw Failure(
+      throw PropertyError(
         check: "readers",
         "\(reader) \(may ? "can't" : "can") read a row of '\(table.table)'\(owner ?? ""); \(advice)"
       )
@@ -96,7 +96,8 @@ extension CheckedRun {
         && (try? hidden.next()) == nil
     }
     if !isRight {
-      throw Failure(check: "proof", "the proof of '\(table.table)' is wrong, or shows private rows")
+      throw PropertyError(
+        check: "proof", "the proof of '\(table.table)' is wrong, or shows private rows")
     }
   }
 
@@ -114,12 +115,12 @@ extension CheckedRun {
           guard received.insert(emitted.cursor.number).inserted,
             try CBOR.encode(original) == CBOR.encode(emitted.event)
           else {
-            throw Failure(
+            throw PropertyError(
               check: "feed", "\(text(original)) arrives twice, or as \(text(emitted.event))")
           }
         }
         cursor = batch.cursor
-      } catch Aborted.eventsLost(let oldest) {
+      } catch AbortError.eventsLost(let oldest) {
         first = oldest
         cursor = oldest
       }
@@ -129,7 +130,7 @@ extension CheckedRun {
         try checks.receivers?(reader.key, event, state)
         ?? application.mayReceive(event, by: reader.key, in: state.deployment.snapshot)
       guard may != received.contains(number) else { continue }
-      throw Failure(
+      throw PropertyError(
         check: "receivers",
         "\(reader) \(may ? "doesn't receive" : "receives") the event \(text(event))")
     }

@@ -105,9 +105,9 @@ struct CheckedRun<App: ReplicatedApplication> {
       state.known.add(Precedent(step.command, by: step.sender, results: [reply] + events))
     } catch is App.Failure {
       return false
-    } catch { throw Failure(check: "aborted", "the last step was aborted: \(error)") }
+    } catch { throw PropertyError(check: "aborted", "the last step was aborted: \(error)") }
     for (name, holds) in checks.rules where !holds(step, before, state) {
-      throw Failure(
+      throw PropertyError(
         check: "rule \(name)", "the last step succeeded, and broke the rule \"\(name)\"")
     }
     try checkCommuting(step, from: before)
@@ -132,7 +132,7 @@ struct CheckedRun<App: ReplicatedApplication> {
     guard let events else { return }
     after.events += events
     for (name, holds) in checks.rules where !holds(step, before, after) {
-      throw Failure(
+      throw PropertyError(
         check: "rule \(name)",
         "while an alarm was late, the last step succeeded, and broke the rule \"\(name)\"; "
           + "check `tx.now` in the command")
@@ -146,7 +146,7 @@ struct CheckedRun<App: ReplicatedApplication> {
     let before = state
     try execute(state.blockForUpgrade, of: "upgrade")
     for (name, holds) in checks.migrationRules where !holds(before, state) {
-      throw Failure(check: "rule \(name)", "`migrate` broke the rule \"\(name)\"")
+      throw PropertyError(check: "rule \(name)", "`migrate` broke the rule \"\(name)\"")
     }
   }
 
@@ -165,12 +165,12 @@ struct CheckedRun<App: ReplicatedApplication> {
       let effect = try execute(block, of: "alarm")
       situations.add(effect, of: "alarm", from: before, to: state)
       for (name, holds) in checks.alarmRules where !state.isEarly && !holds(before, state) {
-        throw Failure(check: "rule \(name)", "an alarm broke the rule \"\(name)\"")
+        throw PropertyError(check: "rule \(name)", "an alarm broke the rule \"\(name)\"")
       }
       if state.deployment.deadline ?? .distantFuture <= state.now { overdue += 1 }
     }
     guard overdue > 40 else { return }
-    throw Failure(
+    throw PropertyError(
       check: "deadline",
       "`wake` keeps setting an alarm that is already due, so that the network never rests")
   }
@@ -221,7 +221,7 @@ struct CheckedRun<App: ReplicatedApplication> {
   func checkInvariants(_ moment: @autoclosure () -> String) throws {
     draw.begin(activity: "in an invariant")
     for (name, holds) in checks.invariants where !state.isEarly && !holds(state) {
-      throw Failure(
+      throw PropertyError(
         check: "invariant \(name)", "the invariant \"\(name)\" doesn't hold \(moment())")
     }
   }
@@ -269,7 +269,7 @@ struct CheckedRun<App: ReplicatedApplication> {
         try (0..<32).allSatisfy { _ in try again(clock: 0) == effect }
         ? "it reads the clock: use `tx.now`"
         : "it depends on the order of a `Set` or `Dictionary`, on a random number, or on data outside its tables"
-      throw Failure(check: "determinism", "two replicas get different \(part); \(cause)")
+      throw PropertyError(check: "determinism", "two replicas get different \(part); \(cause)")
     }
   }
 

@@ -19,7 +19,7 @@ enum NearMiss {
     "nextMembers(in:)": ["Snapshot", "Transaction<"],
   ]
 
-  static func check<App: ReplicatedApplication>(_ application: App) throws(Diagnostic) {
+  static func check<App: ReplicatedApplication>(_ application: App) throws(WitanError) {
     let own = application.ownHooks
     for function in functions(of: App.self) {
       guard let match = function.firstMatch(of: /(\w+)(?: in \w+\))?\(([^(),]*).*? -> (.*)/) else {
@@ -30,7 +30,7 @@ enum NearMiss {
         guard Suggestion.distance(String(name), String(hook.prefix { $0 != "(" })) <= 2,
           types.contains(where: (parameter + result).contains)
         else { continue }
-        throw Diagnostic(
+        throw WitanError(
           "Witan never calls \(function), because that isn't exactly \(hook) of ReplicatedApplication",
           remedy: "copy the declaration from the protocol, or give your function another name")
       }

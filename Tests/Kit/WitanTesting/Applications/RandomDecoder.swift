@@ -14,7 +14,7 @@ struct RandomDecoder: Decoder, SingleValueDecodingContainer {
   func decodeNil() -> Bool { source.draw.chance(depth > 6 ? 1 : 0.25) }
 
   func decode<Value: Decodable>(_ type: Value.Type) throws -> Value {
-    guard depth < 16 else { throw Discard() }
+    guard depth < 16 else { throw DiscardError() }
     if depth > 0 || source.draw.chance(0.3) && EnumCases<Value>() == nil,
       let known = source.earlier(type, named: name)
     {

@@ -46,7 +46,7 @@ extension Sandbox {
       let decoder = RandomDecoder(source: source, depth: 0, kind: attempt < 10 ? kind : nil)
       if let value = try? decoder.decode(type) { return value }
     }
-    throw Failure(
+    throw PropertyError(
       check: "random",
       "no random \(type) can be decoded; give `attack` a closure that chooses the steps")
   }

@@ -46,7 +46,7 @@ public struct Sandbox<App: ReplicatedApplication>: Sendable {
     guard [App.settings.revision, App.Former.settings.revision].contains(deployment.revision),
       deployment.missingSupport == nil
     else {
-      throw Diagnostic(
+      throw WitanError(
         "the state has revision \(deployment.revision)",
         remedy: "give the type of that revision, or of the next")
     }
@@ -83,7 +83,7 @@ public struct Sandbox<App: ReplicatedApplication>: Sendable {
   private mutating func add(_ former: [App.Former.Event]) throws {
     for event in former {
       guard let same = try? CBOR.decode(App.Event.self, from: CBOR.encode(event)) else {
-        throw Failure(
+        throw PropertyError(
           check: "upgrade",
           "the new revision can't decode the stored event \(swiftLiteral(event)); keep its case and fields"
         )
@@ -117,13 +117,13 @@ public struct Sandbox<App: ReplicatedApplication>: Sendable {
   @discardableResult
   public mutating func submit(_ command: App.Command, as sender: PublicKey) throws -> App.Reply {
     let block = block(of: [try CBOR.encode(command)], by: sender)
-    guard admits(block) else { throw ClientFailure.declined(reason: "") }
+    guard admits(block) else { throw ClientError.declined(reason: "") }
     if let failure = objection(to: block) { throw failure }
     return try execute(block)[0].get(or: App.Failure.self)
   }
 
   /// The reason why replicas wouldn't vote for the claims of a command's block.
-  func objection(to block: BlockInput) -> ClientFailure? {
+  func objection(to block: BlockInput) -> ClientError? {
     deployment.objection(to: block.requests)
   }
 
@@ -195,9 +195,9 @@ public struct Sandbox<App: ReplicatedApplication>: Sendable {
     height = block.header.height
     let output = deployment.execute(block)
     if let error = output.migrationError {
-      throw Failure(check: "migration", "`migrate` was aborted: \(error)")
+      throw PropertyError(check: "migration", "`migrate` was aborted: \(error)")
     }
-    if let failure = output.alarmFailures.first { throw Failure(check: "alarm", failure) }
+    if let failure = output.alarmFailures.first { throw PropertyError(check: "alarm", failure) }
     if isEarly {
       try add(output.events(of: App.Former.self))
     } else {

@@ -76,14 +76,14 @@ extension MockNetwork {
   ) throws -> Call<Value> {
     let client = client ?? clients[0]
     guard let index = clients.firstIndex(of: client) else {
-      throw Diagnostic("the network has no client \(client)", remedy: "add it to `clients`")
+      throw WitanError("the network has no client \(client)", remedy: "add it to `clients`")
     }
     lastCall += 1
     cluster.ask(index, .call(call, tag: lastCall))
     return Call(tag: lastCall, decode: decode)
   }
 
-  private func stall(after time: Duration) -> Failure {
+  private func stall(after time: Duration) -> PropertyError {
     let loss = cluster.fabric.conditions.quality.loss
     let reason =
       switch NoProgressReason(for: cluster) {
@@ -92,7 +92,7 @@ extension MockNetwork {
       case .split: "the replicas' states differ"
       case nil: "it needs more time" + (loss > 0 ? " with a loss of \(loss)" : "")
       }
-    return Failure(
+    return PropertyError(
       check: "liveness",
       "the call has no result after \(Human.time(Micros(time))): \(reason). \(Diagnosis(of: cluster))"
     )

@@ -16,7 +16,7 @@ extension MockNetwork {
     _ content: [UInt8], on topic: String?, from sender: Int, to receivers: [Int]
   ) throws {
     guard self[sender].isRunning else {
-      throw Diagnostic("replica \(sender) has crashed", remedy: "restart it first")
+      throw WitanError("replica \(sender) has crashed", remedy: "restart it first")
     }
     for receiver in receivers {
       transmit(content, from: sender, to: receiver) { network in

@@ -27,10 +27,10 @@ public final class MockNetwork<App: ReplicatedApplication> {
   private let location: SourceLocation
   private var recording: [WitanEvents.Event] = []
   /// The first violation.
-  private(set) var failure: Failure?
+  private(set) var failure: PropertyError?
   /// The blocks that each replica has executed.
   private(set) var executed: [[SequenceNumber: Block]]
-  private(set) var results: [UInt64: Result<CallOutcome, ClientFailure>] = [:]
+  private(set) var results: [UInt64: Result<CallOutcome, ClientError>] = [:]
   var lastCall: UInt64 = 0
   var mailboxes: [Mailbox]
   var addressBooks: [AddressBook<ReplicaID>] = []
@@ -51,7 +51,7 @@ public final class MockNetwork<App: ReplicatedApplication> {
   ) throws {
     keepFoundationConformances()
     func require(_ holds: Bool, _ problem: String, _ remedy: String) throws {
-      if !holds { throw Diagnostic(problem, remedy: remedy) }
+      if !holds { throw WitanError(problem, remedy: remedy) }
     }
     try require((1...1_024).contains(replicas), "replicas is \(replicas)", "give 1 to 1024")
     try require(
@@ -103,10 +103,10 @@ public final class MockNetwork<App: ReplicatedApplication> {
   /// Starts a crashed replica again, from its disk.
   public func restart(_ replica: Int) throws {
     guard !self[replica].isRunning else {
-      throw Diagnostic("replica \(replica) is running", remedy: "crash it first")
+      throw WitanError("replica \(replica) is running", remedy: "crash it first")
     }
     if let reason = cluster.restart(machine: self[replica].index) {
-      throw Cluster.Failure.unfit(self[replica].id, reason)
+      throw Cluster.RestartError.unfit(self[replica].id, reason)
     }
   }
 
@@ -178,7 +178,7 @@ public final class MockNetwork<App: ReplicatedApplication> {
     }
     guard failure == nil, !oracle.isSafe, let violation = oracle.violations.first else { return }
     let text = cluster.text(of: violation)
-    failure = Failure(check: violation.kind.rawValue, text)
+    failure = PropertyError(check: violation.kind.rawValue, text)
     let advice = (try? timeline.save()).map { "\ntimeline: swift run witan dashboard \($0)" }
     Issue.record("\(text)\(advice ?? "")", sourceLocation: location)
   }
@@ -186,7 +186,7 @@ public final class MockNetwork<App: ReplicatedApplication> {
   /// Writes the run so far to a `.csv` file, which `witan dashboard FILE` shows as a timeline.
   public func save(to file: String) throws {
     guard file.hasSuffix(".csv") else {
-      throw Diagnostic("\(file.quoted) doesn't end with .csv", remedy: "give a name like run.csv")
+      throw WitanError("\(file.quoted) doesn't end with .csv", remedy: "give a name like run.csv")
     }
     observe()
     try timeline.save(to: file)
@@ -226,10 +226,10 @@ public func createTestNetwork(
 extension LinkQuality {
   fileprivate init(checking latency: Duration, _ loss: Double) throws {
     guard (0...1).contains(loss) else {
-      throw Diagnostic("loss is \(loss)", remedy: "give a probability from 0 to 1, like 0.1")
+      throw WitanError("loss is \(loss)", remedy: "give a probability from 0 to 1, like 0.1")
     }
     guard latency >= .zero, latency <= .hours(1) else {
-      throw Diagnostic(
+      throw WitanError(
         "latency is \(latency)", remedy: "give up to an hour, like .milliseconds(20)")
     }
     // Without any latency, replicas that answer each other could keep the time from passing.

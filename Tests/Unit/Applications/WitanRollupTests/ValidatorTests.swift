@@ -33,13 +33,13 @@ struct ValidatorTests {
     for nonce: UInt64 in 1...3 { _ = try queue.add(payment(1, nonce: nonce, by: 8), in: state) }
     _ = try queue.add(payment(.tokens(600_000), nonce: 1), in: state)
     #expect(queue.ordered(in: state).first?.sender == genesis.owner)
-    #expect(throws: LedgerRefusal.insufficient) {
+    #expect(throws: LedgerError.insufficient) {
       try queue.add(payment(.tokens(600_000), nonce: 2), in: state)
     }
-    #expect(throws: LedgerRefusal.wrongNonce) {
+    #expect(throws: LedgerError.wrongNonce) {
       try queue.add(payment(nonce: 3), in: state, allowingGap: false)
     }
-    #expect(throws: LedgerRefusal.crowded) { try queue.add(payment(nonce: 2_000), in: state) }
+    #expect(throws: LedgerError.crowded) { try queue.add(payment(nonce: 2_000), in: state) }
   }
 
   @Test func `a peer that floods is ignored for the rest of the slot`() throws {

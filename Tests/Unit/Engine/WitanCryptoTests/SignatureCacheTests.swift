@@ -19,7 +19,8 @@ struct SignatureCacheTests {
     _ signatures: [(signer: Int, signature: Signature)], over statement: Int = 0
   ) -> [Int] {
     var checked: [Int] = []
-    let fault = known.firstFault(in: signatures, over: statement, among: 7) { signer, _ in
+    let fault = known.firstInvalidSignature(in: signatures, over: statement, among: 7) {
+      signer, _ in
       checked.append(signer)
       return true
     }
@@ -41,7 +42,8 @@ struct SignatureCacheTests {
 
   @Test func `an invalid signature isn't cached`() {
     for _ in 0..<2 {
-      let fault = known.firstFault(in: signatures(0...4), over: 0, among: 7) { signer, _ in
+      let fault = known.firstInvalidSignature(in: signatures(0...4), over: 0, among: 7) {
+        signer, _ in
         signer != 3
       }
       #expect(fault == 3)

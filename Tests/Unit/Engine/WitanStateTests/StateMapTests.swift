@@ -160,10 +160,10 @@ struct StateMapTests {
   @Test func `a transaction that throws changes nothing`() throws {
     var map = try StateMap([[1]: [1]])
     let long = Bytes(repeating: 0, count: StateMap.keyLimit + 1)
-    #expect(throws: StateFault.keyTooLong(256)) {
+    #expect(throws: StateError.keyTooLong(256)) {
       try map.apply([.init([1], nil), .init([2], [2]), .init(long, [])])
     }
-    #expect(throws: StateFault.valueTooLong(StateMap.valueLimit + 1)) {
+    #expect(throws: StateError.valueTooLong(StateMap.valueLimit + 1)) {
       try map.set([1], to: Bytes(repeating: 0, count: StateMap.valueLimit + 1))
     }
     #expect(try map.entries().all() == [.init([1], [1])])
@@ -175,8 +175,8 @@ struct StateMapTests {
     let (root, other) = try (worker.save(StateMap([[1]: [1]])), worker.save(StateMap([[1]: [2]])))
     worker.store.pages[root] = worker.store.page(other)
     let map = StateMap(root: root, in: worker.pages)
-    #expect(throws: StateFault.missing(root)) { try map.value(of: [1]) }
-    #expect(throws: StateFault.missing(root)) { try map.proving { try? $0.value(of: [1]) } }
+    #expect(throws: StateError.missing(root)) { try map.value(of: [1]) }
+    #expect(throws: StateError.missing(root)) { try map.proving { try? $0.value(of: [1]) } }
   }
 
   /// The attacker adds a leaf at each of the places where a key can part from the victim's.

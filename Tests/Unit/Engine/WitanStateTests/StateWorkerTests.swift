@@ -10,8 +10,8 @@ extension StateWorker {
     map.freeze(as: .max, deltaThreshold: deltaThreshold)
     switch try perform(StateJob(.save([map], kept: kept))).outcome {
     case .saved(let roots): return roots[0]
-    case .damaged(let fault): throw fault
-    default: throw StateFault.storeLost
+    case .damaged(let error): throw error
+    default: throw StateError.storeLost
     }
   }
 
@@ -126,7 +126,7 @@ struct StateWorkerTests {
     let path = try StateMap(root: first, in: peer.pages).proving { try $0.value(of: [0, 0]) }.proof
     let lost = try #require(path.pages.first { $0.bytes[0] == 1 }).digest
     peer.store.pages[lost] = nil
-    #expect(throws: StateFault.missing(lost)) { try change(first, [599], to: 2, keeping: []) }
+    #expect(throws: StateError.missing(lost)) { try change(first, [599], to: 2, keeping: []) }
     #expect(peer.store.pages.count == size - 1)
   }
 }

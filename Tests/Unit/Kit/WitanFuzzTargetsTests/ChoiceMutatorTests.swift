@@ -21,7 +21,7 @@ struct ChoiceMutatorTests {
 
     var description: String { "\(groups)" }
 
-    func check(_ trace: inout StateTrace) throws(Finding) {
+    func check(_ trace: inout StateTrace) throws(FindingError) {
       trace.record(UInt64(groups.count))
       let sum = groups.joined().reduce(0) { $0 + Int($1) }
       try expect(sum < 1_500, "sum", "\(sum)")

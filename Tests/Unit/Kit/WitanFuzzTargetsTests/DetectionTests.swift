@@ -15,7 +15,7 @@ struct DetectionTests {
 
     func encode(to writer: inout ByteWriter) { writer.write(flag) }
 
-    init(from reader: inout ByteReader) throws(Malformed) { flag = try reader.readUInt8() != 0 }
+    init(from reader: inout ByteReader) throws(FormatError) { flag = try reader.readUInt8() != 0 }
   }
 
   /// A format that accepts any length.
@@ -24,7 +24,7 @@ struct DetectionTests {
 
     func encode(to writer: inout ByteWriter) { for byte in bytes { writer.write(byte) } }
 
-    init(from reader: inout ByteReader) throws(Malformed) {
+    init(from reader: inout ByteReader) throws(FormatError) {
       var bytes: [UInt8] = []
       while reader.remaining > 0 { bytes.append(try reader.readUInt8()) }
       self.bytes = bytes
@@ -33,8 +33,8 @@ struct DetectionTests {
 
   @Test("Formats with ambiguous encodings or any length are reported")
   func formats() {
-    #expect(throws: Finding.self) { try Format(Lax.self, examples: []).check([7]) }
-    #expect(throws: Finding.self) { try Format(Forgiving.self, examples: []).check([7]) }
+    #expect(throws: FindingError.self) { try Format(Lax.self, examples: []).check([7]) }
+    #expect(throws: FindingError.self) { try Format(Forgiving.self, examples: []).check([7]) }
   }
 
   @Test("Equivocation is reported")
@@ -48,7 +48,7 @@ struct DetectionTests {
         .prepare(
           network.sign(Statement(.prepare, epoch: 0, view: 1, sequence: 1, digest: digest), by: 0)))
     }
-    #expect(throws: Finding.self) { try checker.expectConsistency() }
+    #expect(throws: FindingError.self) { try checker.expectConsistency() }
   }
 
   @Test("A vote for a block that wasn't validated is reported")
@@ -59,7 +59,7 @@ struct DetectionTests {
     var checker = StatementChecker(network)
     checker.approve(SHA256.hash([1]))
     checker.check(.prepare(vote))
-    #expect(throws: Finding.self) { try checker.expectConsistency() }
+    #expect(throws: FindingError.self) { try checker.expectConsistency() }
     checker = StatementChecker(network)
     checker.approve(.zero)
     checker.check(.prepare(vote))
@@ -76,7 +76,7 @@ struct DetectionTests {
     checker.check(
       .commit(
         network.sign(Statement(.commit, epoch: 0, view: 1, sequence: 1, digest: .zero), by: 0)))
-    #expect(throws: Finding.self) { try checker.expectConsistency() }
+    #expect(throws: FindingError.self) { try checker.expectConsistency() }
   }
 
   @Test("A missing JSON-RPC response is reported, also in a batch")
@@ -91,10 +91,10 @@ struct DetectionTests {
     try check("[\(answer)]", to: "[\(call),\(notification)]")
     for body in [notification, "[\(notification)]"] { try check(nil, to: body) }
     for body in [call, "[\(notification),\(call)]", "[7]", "[]", "{"] {
-      #expect(throws: Finding.self, "\(body)") { try check(nil, to: body) }
+      #expect(throws: FindingError.self, "\(body)") { try check(nil, to: body) }
     }
-    #expect(throws: Finding.self) { try check("[\(answer)]", to: "[\(call),\(call)]") }
-    #expect(throws: Finding.self) { try check(answer, to: "[\(call)]") }
+    #expect(throws: FindingError.self) { try check("[\(answer)]", to: "[\(call),\(call)]") }
+    #expect(throws: FindingError.self) { try check(answer, to: "[\(call)]") }
   }
 
   @Test("A compacted journal without a lock or a view-change is reported")
@@ -111,7 +111,7 @@ struct DetectionTests {
     try whole.expectSame(as: RestartedHost(from: Array(records.joined()), in: network))
     for kept in records {
       let rewritten = try RestartedHost(from: kept, in: network)
-      #expect(throws: Finding.self) { try whole.expectSame(as: rewritten) }
+      #expect(throws: FindingError.self) { try whole.expectSame(as: rewritten) }
     }
   }
 
@@ -133,7 +133,7 @@ struct DetectionTests {
     await #expect(processExitsWith: .success) {
       var folders: [String] = []
       func isFound(_ write: () -> Void) -> Bool {
-        do throws(Finding) {
+        do throws(FindingError) {
           try SolverSandbox.shared.check {
             folders.append(FileManager.default.currentDirectoryPath)
             write()

@@ -19,7 +19,7 @@ struct FrontierTests {
 
     var description: String { "\(steps)" }
 
-    func check(_ trace: inout StateTrace) throws(Finding) {
+    func check(_ trace: inout StateTrace) throws(FindingError) {
       var right: UInt64 = 0
       for (index, step) in steps.enumerated() {
         right = step == (right * 7 + 3) % 10 ? right + 1 : 0

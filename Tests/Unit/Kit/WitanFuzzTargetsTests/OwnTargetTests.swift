@@ -25,7 +25,7 @@ struct TillCase: DrawnCase {
   /// Printed with a finding.
   var description: String { steps.map { "\($0)" }.joined(separator: "\n") }
 
-  func check(_ trace: inout StateTrace) throws(Finding) {
+  func check(_ trace: inout StateTrace) throws(FindingError) {
     var till = Till()
     var model: UInt64 = 0
     for (index, step) in steps.enumerated() {
@@ -35,11 +35,11 @@ struct TillCase: DrawnCase {
         model += sum
       case .take(let sum):
         let isTaken = till.take(sum)
-        guard isTaken == (sum <= model) else { throw Finding("credit", "\(sum) of \(model)") }
+        guard isTaken == (sum <= model) else { throw FindingError("credit", "\(sum) of \(model)") }
         if isTaken { model -= sum }
       case .restart: till = Till(snapshot: till.snapshot)
       }
-      guard till.sum == model else { throw Finding("sum", "\(till.sum) instead of \(model)") }
+      guard till.sum == model else { throw FindingError("sum", "\(till.sum) instead of \(model)") }
       // Inputs that reach a new state are kept, and others continue from this step.
       trace.record(UInt64(model.bitWidth - model.leadingZeroBitCount), after: index + 1)
     }
@@ -126,8 +126,8 @@ struct OwnTargetTests {
 
       var description: String { "\(rows)" }
 
-      func check(_ trace: inout StateTrace) throws(Finding) {
-        if rows.contains([2, 3, 4, 5]) { throw Finding("row", description) }
+      func check(_ trace: inout StateTrace) throws(FindingError) {
+        if rows.contains([2, 3, 4, 5]) { throw FindingError("row", description) }
       }
     }
     let target = FuzzTarget("Rows", "Rows of digits.", drawing: Rows.self)

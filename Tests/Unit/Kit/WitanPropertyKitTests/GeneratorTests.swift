@@ -137,7 +137,7 @@ struct GeneratorTests {
     #expect(even.count == 400 && even.allSatisfy { $0 % 2 == 0 })
     let tries = Generator<Int>.integers(in: 0...99).filter(limit: 7) { _ in false }
     var draw = Draw(recording: 1)
-    #expect(throws: Discard()) { try draw(tries) }
+    #expect(throws: DiscardError()) { try draw(tries) }
     #expect(draw.recording?.entries.count == 7)
 
     let pairs = Generator<Int>.integers(in: 1...9).flatMap { top in

@@ -214,7 +214,7 @@ struct PropertyTests {
       try withEvery("m", in: 1...n) { m in sum += m }
     }
     #expect(sum == 20)
-    let failure = #expect(throws: Failure.self) {
+    let failure = #expect(throws: PropertyError.self) {
       try withEvery("n", in: 1...4) { n in
         try withEvery("m", in: "ab") { _ in try WitanPropertyKit.expect(n < 3) }
       }

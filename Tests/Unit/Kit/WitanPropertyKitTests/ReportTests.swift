@@ -57,7 +57,7 @@ struct ReportTests {
   #endif
 
   @Test func `the identity of a private error has no address`() {
-    #expect(Failure(Odd()).identity == "WitanPropertyKitTests.ReportTests.Odd")
+    #expect(PropertyError(Odd()).identity == "WitanPropertyKitTests.ReportTests.Odd")
   }
 
   @Test func `invalid variables fail the property`() {

@@ -24,7 +24,7 @@ struct SpecificationTests {
   }
 
   @Test func `the reported program fails in the same way`() async {
-    await #expect(throws: Failure.self) {
+    await #expect(throws: PropertyError.self) {
       var model = RingSpecification()
       var system = RingSpecification.makeSystem()
       try await model.step(.push(0), on: &system)

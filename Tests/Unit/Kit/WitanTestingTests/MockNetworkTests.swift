@@ -34,7 +34,7 @@ struct MockNetworkTests {
     network.crash(3)
     for node in network { node.subscribe(to: "news") }
     network.run(for: .seconds(6))
-    #expect(throws: Diagnostic.self) { try network[3].broadcast([1], on: "news") }
+    #expect(throws: WitanError.self) { try network[3].broadcast([1], on: "news") }
     try network[0].broadcast([1], on: "news")
     network.run(for: .seconds(2))
     #expect(network.map { $0.takeMessages().count } == [0, 1, 1, 0])
@@ -148,7 +148,7 @@ struct MockNetworkTests {
     #expect(network[2].takeMessages().isEmpty)
     #expect(network[1].takeMessages().count == 1)
     let call = try network.send(.put(key: [1], value: [1]))
-    let stall = #expect(throws: Failure.self) { try network.result(of: call) }
+    let stall = #expect(throws: PropertyError.self) { try network.result(of: call) }
     #expect(stall?.message.contains("no quorum is connected") == true && network.blocks.isEmpty)
     network.heal()
     try network.result(of: call)
@@ -193,6 +193,6 @@ struct MockNetworkTests {
       { try network.send(.put(key: [], value: nil), by: "stranger") },
       { try network.save(to: "run") },
     ]
-    for mistake in mistakes { #expect(throws: Diagnostic.self, performing: mistake) }
+    for mistake in mistakes { #expect(throws: WitanError.self, performing: mistake) }
   }
 }

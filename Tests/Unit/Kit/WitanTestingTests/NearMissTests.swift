@@ -38,7 +38,7 @@ struct NearMissTests {
     ] as [(any Shop, String)])
   func `an attack names a function that isn't quite a hook`(shop: any Shop, hook: String) async {
     func problem(of shop: some Shop) async -> String? {
-      await #expect(throws: Diagnostic.self) { try await attack(shop, steps: []) }?.description
+      await #expect(throws: WitanError.self) { try await attack(shop, steps: []) }?.description
     }
     #expect(await problem(of: shop)?.contains("isn't exactly \(hook)") == true)
   }

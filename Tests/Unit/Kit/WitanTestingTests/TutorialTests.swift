@@ -18,14 +18,14 @@ struct GuestList: ReplicatedApplication {
 func attackGuestList() async throws { try await attack(GuestList()) }
 // page
 struct SortedGuestList: ReplicatedApplication {
-  struct EmptyName: Codable, Error {}
-  typealias Failure = EmptyName
+  struct EmptyNameError: Codable, Error {}
+  typealias Failure = EmptyNameError
 
   static let settings = Settings(name: "guests")
   static let names = Row<Set<String>>("names")
 
   func apply(_ name: String, in tx: inout Transaction) throws -> String {
-    guard !name.isEmpty else { throw EmptyName() }
+    guard !name.isEmpty else { throw EmptyNameError() }
     try tx.update(Self.names, default: []) { $0.insert(name) }
     return try tx[Self.names, default: []].sorted().joined(separator: ",")
   }

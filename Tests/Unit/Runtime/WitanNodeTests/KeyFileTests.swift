@@ -35,8 +35,8 @@ struct KeyFileTests: ~Copyable {
     #expect(chmod(path, mode) == 0)
   }
 
-  private func failure() -> KeyFile.Failure? {
-    #expect(throws: KeyFile.Failure.self) { try KeyFile.read(from: path) }
+  private func failure() -> KeyFile.KeyFileError? {
+    #expect(throws: KeyFile.KeyFileError.self) { try KeyFile.read(from: path) }
   }
 
   // MARK: - Writing
@@ -83,7 +83,7 @@ struct KeyFileTests: ~Copyable {
   @Test("Existing files are never overwritten")
   func neverOverwritten() throws {
     try place("precious")
-    #expect(throws: KeyFile.Failure.exists(path: path)) { try KeyFile.write(secret, to: path) }
+    #expect(throws: KeyFile.KeyFileError.exists(path: path)) { try KeyFile.write(secret, to: path) }
     #expect(try String(contentsOfFile: path, encoding: .utf8) == "precious")
   }
 
@@ -91,14 +91,14 @@ struct KeyFileTests: ~Copyable {
   func symbolicLink() throws {
     let target = "\(folder)/elsewhere"
     #expect(symlink(target, path) == 0)
-    #expect(throws: KeyFile.Failure.exists(path: path)) { try KeyFile.write(secret, to: path) }
+    #expect(throws: KeyFile.KeyFileError.exists(path: path)) { try KeyFile.write(secret, to: path) }
     #expect(!FileManager.default.fileExists(atPath: target))
   }
 
   @Test("A missing folder is reported")
   func noFolder() {
     let path = "\(folder)/keys/replica.key"
-    #expect(throws: KeyFile.Failure.system("create", path: path, code: ENOENT)) {
+    #expect(throws: KeyFile.KeyFileError.system("create", path: path, code: ENOENT)) {
       try KeyFile.write(secret, to: path)
     }
   }
@@ -116,7 +116,7 @@ struct KeyFileTests: ~Copyable {
         let earlier = limit.rlim_cur
         limit.rlim_cur = 100
         #expect(setrlimit(resource, &limit) == 0)
-        #expect(throws: KeyFile.Failure.system("write", path: files.path, code: EFBIG)) {
+        #expect(throws: KeyFile.KeyFileError.system("write", path: files.path, code: EFBIG)) {
           try KeyFile.write(files.secret, to: files.path)
         }
         #expect(!FileManager.default.fileExists(atPath: files.path))
@@ -153,10 +153,12 @@ struct KeyFileTests: ~Copyable {
 
   @Test("Folders, pipes and devices are refused without blocking")
   func notRegular() throws {
-    #expect(throws: KeyFile.Failure.notRegular(path: folder)) { try KeyFile.read(from: folder) }
+    #expect(throws: KeyFile.KeyFileError.notRegular(path: folder)) {
+      try KeyFile.read(from: folder)
+    }
     #expect(mkfifo(path, 0o600) == 0)
     #expect(failure() == .notRegular(path: path))
-    #expect(throws: KeyFile.Failure.notRegular(path: "/dev/zero")) {
+    #expect(throws: KeyFile.KeyFileError.notRegular(path: "/dev/zero")) {
       try KeyFile.read(from: "/dev/zero")
     }
   }
@@ -189,7 +191,7 @@ struct KeyFileTests: ~Copyable {
     for bit in 0..<(8 * bytes.count) {
       var changed = bytes
       changed[bit / 8] ^= 1 << (bit % 8)
-      #expect(throws: KeyFile.Failure.self) { try KeyFile.parse(changed, at: path) }
+      #expect(throws: KeyFile.KeyFileError.self) { try KeyFile.parse(changed, at: path) }
     }
   }
 
@@ -223,7 +225,7 @@ struct KeyFileTests: ~Copyable {
 
   @Test("Errors name the problem, the file and the remedy")
   func messages() {
-    let failures: [KeyFile.Failure] = [
+    let failures: [KeyFile.KeyFileError] = [
       .exposed(path: "key.pem", mode: 0o644), .exposed(path: "my key's", mode: 0o666),
       .exposed(path: "-k", mode: 0o601), .exposed(path: "k", mode: 0o602), .exists(path: "k"),
       .notRegular(path: "k"), .notAKey(path: "k"), .otherVersion(path: "k"),

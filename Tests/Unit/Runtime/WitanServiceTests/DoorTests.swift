@@ -100,7 +100,7 @@ private struct Visitor {
   {
     var client = try RPCClient(url: url)
     client.token = token
-    do { return try await client.result(of: method, parameters) } catch let failure as RPCFailure {
+    do { return try await client.result(of: method, parameters) } catch let failure as RPCError {
       return .integer(Int64(failure.code))
     }
   }
@@ -159,7 +159,7 @@ private struct Visitor {
   @Test func `the door refuses the node's key, and the operator's token`() throws {
     let office = try Office(members: 2)
     for (token, key) in [(Office.ada, 0), (Office.ada, 3), (Office.watcher, 1), ("short", 1)] {
-      #expect(throws: Diagnostic.self) {
+      #expect(throws: WitanError.self) {
         try office.service(door: [DoorKey(token: token, key: office.keys[key])])
       }
     }

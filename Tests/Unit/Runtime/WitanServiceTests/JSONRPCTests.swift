@@ -86,7 +86,7 @@ struct Exchange: Sendable, CustomTestStringConvertible {
 struct JSONRPCTests {
   @Sendable private static func calculate(
     _ call: JSONRPC.Call
-  ) throws(RPCFailure) -> JSON {
+  ) throws(RPCError) -> JSON {
     func number(_ value: JSON?) -> Int64 {
       if case .integer(let number) = value { number } else { 0 }
     }

@@ -58,13 +58,13 @@ struct NodeServiceTests {
           chain: chain
         ).encoded)
     }
-    #expect(throws: RPCFailure.self) {
+    #expect(throws: RPCError.self) {
       try client.call("node_sendTransaction", [transaction(by: 1, on: .zero)])
     }
     let approval = Request(
       number: 1, expiry: 100, operations: [NetworkChange.cancel.operation], signer: Signer(keys[0]),
       chain: genesis.digest)
-    #expect(throws: RPCFailure.self) {
+    #expect(throws: RPCError.self) {
       try client.call("node_sendTransaction", [.hex(approval.encoded)])
     }
     var digest: JSON = nil
@@ -112,7 +112,7 @@ struct NodeServiceTests {
       open.sorted() == ["node_getAlerts", "node_getHealth", "node_getMetrics", "node_getStatus"])
     running.cancel()
     try await running.value
-    #expect(throws: Diagnostic.self) { try client.call("node_getStatus") }
+    #expect(throws: WitanError.self) { try client.call("node_getStatus") }
   }
 
   @Test func `low accuracy and a nearly full disk raise alerts`() throws {

@@ -42,7 +42,7 @@ struct ServiceTests {
   {
     var request = HTTPRequest(method: "GET", path: "/", host: "127.0.0.1:8600")
     change(&request)
-    do { _ = try service.admit(request) } catch { return error.status }
+    do { _ = try service.admit(request) } catch { return error.response.status }
     return service.respond(to: request).status
   }
 

@@ -102,7 +102,7 @@ struct ValueTests {
   ])
   func `a wrong field is named`(text: String, message: String) throws {
     let json = try JSON(parsing: text)
-    let error = #expect(throws: Diagnostic.self) { try json.decode(Forms.Command.self) }
+    let error = #expect(throws: WitanError.self) { try json.decode(Forms.Command.self) }
     #expect(error?.description.contains(message) == true, "\(String(describing: error))")
     #expect(!schema.allows(json, in: schema))
   }

@@ -108,7 +108,7 @@ struct IncidentTests {
         own, .init(records: [.block(block), .locked(.prepared(forged))], pages: own.pages),
       ],
       scheme: cluster.scheme)
-    #expect(throws: Succession.Failure.unverifiable(0)) {
+    #expect(throws: Succession.SourceError.unverifiable(0)) {
       var other = try makeCluster(.ledger)
       other.approve(.remove(3))
       other.run(for: .milliseconds(500))

@@ -9,7 +9,7 @@ struct JSONReadingTests {
       "{\"" + String(repeating: "\\u0301", count: marks) + "\": 1}"
     }
     _ = try JSON(parsing: text(marks: 64))
-    #expect(throws: JSON.Malformed.self) { try JSON(parsing: text(marks: 65)) }
+    #expect(throws: JSON.SyntaxError.self) { try JSON(parsing: text(marks: 65)) }
   }
 
   @Test func `written JSON is parsed to the same value`() throws {
@@ -31,14 +31,14 @@ struct JSONReadingTests {
     String(repeating: "[", count: 100_000),
   ])
   func `invalid JSON is refused`(text: String) {
-    #expect(throws: JSON.Malformed.self) { try JSON(parsing: text) }
+    #expect(throws: JSON.SyntaxError.self) { try JSON(parsing: text) }
   }
 
   @Test func `every prefix is refused without a trap`() throws {
     let text = #"{"a":[1,-2.5e-3,"x\u00fc",{"b":null}],"c":true}"#
     for length in 0..<text.utf8.count {
       let part = String(decoding: Array(text.utf8).prefix(length), as: UTF8.self)
-      #expect(throws: JSON.Malformed.self) { try JSON(parsing: part) }
+      #expect(throws: JSON.SyntaxError.self) { try JSON(parsing: part) }
     }
     #expect(try JSON(parsing: text)["c"]?.bool == true)
   }

@@ -7,6 +7,17 @@ extension Rule {
     }
   }
 
+  static let errorNames = Rule("the name of an error type ends in Error") { file in
+    guard file.path.hasPrefix("Sources/") || file.path.hasPrefix("Tests/Kit/") else { return [] }
+    return file.codeLines.enumerated().compactMap { index, line in
+      guard line.holds(" Error"),
+        let name = line.firstMatch(of: #/(?:struct|enum|class) (\w+):[\w, ]* ?\bError\b/#)?.1,
+        !name.hasSuffix("Error")
+      else { return nil }
+      return Finding(path: file.path, line: index + 1, problem: "end the name \(name) in Error")
+    }
+  }
+
   static let portable = Rule("only CWitanSystem depends on the platform") { file in
     let foreign =
       ["import Glibc", "import Darwin"] + (file.module == nil ? [] : ["import Foundation"])

@@ -4,7 +4,8 @@ import WitanProofs
 /// The checks of signed claims that need no solver: signatures, budgets, and conflicts in a block.
 public struct BlockExaminer: Sendable {
   /// Extracts the claim from one operation of a request; nil if the operation contains no claim.
-  public typealias ClaimReader = @Sendable (_ operation: [UInt8]) throws(Malformed) -> SignedClaim?
+  public typealias ClaimReader =
+    @Sendable (_ operation: [UInt8]) throws(FormatError) -> SignedClaim?
 
   public var rules: ProofRules
   /// The digest of the network's genesis.
@@ -15,7 +16,7 @@ public struct BlockExaminer: Sendable {
   /// Creates an examiner. By default every operation is decoded as a claim.
   public init(
     rules: ProofRules, chain: Digest, scheme: SignatureScheme,
-    reading: @escaping ClaimReader = { (operation) throws(Malformed) in
+    reading: @escaping ClaimReader = { (operation) throws(FormatError) in
       try SignedClaim(decoding: operation)
     }
   ) {
@@ -28,12 +29,12 @@ public struct BlockExaminer: Sendable {
   /// Looks for a fault that makes these requests invalid whatever budgets the network allows, such
   /// as a wrong signature or two conflicting claims. Returns the fault with the indices of the
   /// requests that are needed as evidence for it.
-  func findFormalFault(in requests: [Request]) -> (fault: BlockFault, indexes: [Int])? {
+  func findFormalError(in requests: [Request]) -> (error: BlockError, indexes: [Int])? {
     var unlimited = self
     unlimited.rules = ProofRules(claimBudget: .max, blockBudget: .max)
-    let fault: BlockFault?
-    do { fault = unlimited.screen(try claims(of: requests)) } catch { fault = error }
-    guard let fault else { return nil }
+    let found: BlockError?
+    do { found = unlimited.screen(try claims(of: requests)) } catch { found = error }
+    guard let error = found else { return nil }
     // Map the index of each claim to the index of its request. If a request can't be decoded, its
     // number of operations stands in for its number of claims. That may be too high, but does no
     // harm, because the fault is then in that request and no later claim is looked up.
@@ -42,19 +43,19 @@ public struct BlockExaminer: Sendable {
       let count = (try? claims(of: [request]).count) ?? request.operations.count
       owners += Array(repeating: position, count: count)
     }
-    switch fault {
+    switch error {
     case .claim(let index, .repeated(let other)), .claim(let index, .conflict(let other, _)):
-      return (fault, [owners[other], owners[index]])
-    case .claim(let index, _): return (fault, [owners[index]])
-    case .tooManyClaims, .blockBudget: return (fault, Array(requests.indices))
+      return (error, [owners[other], owners[index]])
+    case .claim(let index, _): return (error, [owners[index]])
+    case .tooManyClaims, .blockBudget: return (error, Array(requests.indices))
     }
   }
 
   /// The claims in the requests' operations.
-  public func claims(of requests: [Request]) throws(BlockFault) -> [SignedClaim] {
+  public func claims(of requests: [Request]) throws(BlockError) -> [SignedClaim] {
     var claims: [SignedClaim] = []
     for operation in requests.lazy.flatMap(\.operations) {
-      do throws(Malformed) {
+      do throws(FormatError) {
         if let claim = try reading(operation) { claims.append(claim) }
       } catch { throw .claim(claims.count, .malformed(error)) }
     }
@@ -63,21 +64,21 @@ public struct BlockExaminer: Sendable {
 
   /// Checks each claim's budget, the rules for the block as a whole, and then the signatures.
   /// Returns the first fault, or nil if there is none.
-  public func screen(_ claims: [SignedClaim]) -> BlockFault? {
+  public func screen(_ claims: [SignedClaim]) -> BlockError? {
     for (index, claim) in claims.enumerated() {
-      if let fault = claim.claim.budgetFault(rules) { return .claim(index, fault) }
+      if let error = claim.claim.budgetError(rules) { return .claim(index, error) }
     }
-    if let fault = jointFault(of: claims) { return fault }
+    if let error = jointError(of: claims) { return error }
     for (index, claim) in claims.enumerated() {
-      if let fault = claim.signatureFault(chain: chain, scheme: scheme) {
-        return .claim(index, fault)
+      if let error = claim.signatureError(chain: chain, scheme: scheme) {
+        return .claim(index, error)
       }
     }
     return nil
   }
 
   /// Checks the rules for a block as a whole: budget, duplicates and conflicting spends.
-  public func jointFault(of claims: [SignedClaim]) -> BlockFault? {
+  public func jointError(of claims: [SignedClaim]) -> BlockError? {
     guard claims.count <= ProofRules.claimLimit else { return .tooManyClaims(claims.count) }
     var seen: [Digest: Int] = [:]
     var spent: [Spend: Int] = [:]
@@ -101,40 +102,40 @@ public struct BlockExaminer: Sendable {
 }
 
 extension Claim {
-  func budgetFault(_ rules: ProofRules) -> ClaimFault? {
+  func budgetError(_ rules: ProofRules) -> ClaimError? {
     budget <= rules.claimBudget ? nil : .budget(budget, limit: rules.claimBudget)
   }
 }
 
 /// The reason why a batch of claims is invalid.
-public enum BlockFault: Error, Hashable, Sendable, CustomStringConvertible {
+public enum BlockError: Error, Hashable, Sendable, CustomStringConvertible {
   case tooManyClaims(Int)
   /// The claims' total budget exceeds the limit.
   case blockBudget(UInt64, limit: UInt64)
   /// The claim at this index is invalid.
-  case claim(Int, ClaimFault)
+  case claim(Int, ClaimError)
 
   public var description: String {
     switch self {
     case .tooManyClaims(let count): "\(count) claims are too many; at most \(ProofRules.claimLimit)"
     case .blockBudget(let budget, let limit):
       "its claims ask for \(budget) together; at most \(limit) is allowed"
-    case .claim(let index, let fault): "claim \(index): \(fault)"
+    case .claim(let index, let error): "claim \(index): \(error)"
     }
   }
 
   /// This fault in the form in which the consensus core reports an invalid block. The text is
   /// fixed, and contains no data from the claims.
-  public var reason: InvalidBlock {
+  public var reason: InvalidBlockError {
     switch self {
-    case .tooManyClaims: InvalidBlock(code: 16, "it has too many claims")
-    case .blockBudget: InvalidBlock(code: 17, "its claims ask for too much together")
-    case .claim(_, .malformed): InvalidBlock(code: 19, "a claim can't be read")
-    case .claim(_, .unsigned): InvalidBlock(code: 20, "a claim lacks a signature")
-    case .claim(_, .budget): InvalidBlock(code: 21, "a claim asks for too much")
-    case .claim(_, .repeated): InvalidBlock(code: 22, "it has a claim twice")
-    case .claim(_, .conflict): InvalidBlock(code: 23, "two claims spend the same thing")
-    case .claim(_, .refuted): InvalidBlock(code: 25, "a claim is refuted")
+    case .tooManyClaims: InvalidBlockError(code: 16, "it has too many claims")
+    case .blockBudget: InvalidBlockError(code: 17, "its claims ask for too much together")
+    case .claim(_, .malformed): InvalidBlockError(code: 19, "a claim can't be read")
+    case .claim(_, .unsigned): InvalidBlockError(code: 20, "a claim lacks a signature")
+    case .claim(_, .budget): InvalidBlockError(code: 21, "a claim asks for too much")
+    case .claim(_, .repeated): InvalidBlockError(code: 22, "it has a claim twice")
+    case .claim(_, .conflict): InvalidBlockError(code: 23, "two claims spend the same thing")
+    case .claim(_, .refuted): InvalidBlockError(code: 25, "a claim is refuted")
     }
   }
 }

@@ -31,7 +31,7 @@ public struct BlockExcerpt: Equatable, Sendable, Canonical {
 
   /// Decodes an excerpt. Throws unless the digests match the header, and each included request
   /// matches its digest.
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     header = try BlockHeader(from: &reader)
     digests = try reader.readFixedArray("requests of a block", limit: Bounds.blockRequests)
     var hash = SHA256()

@@ -23,7 +23,7 @@ public struct Spend: Hashable, Comparable, Sendable, Canonical {
     writer.write(thing)
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     owner = try reader.readFixed()
     thing = try reader.readFixed()
   }
@@ -39,7 +39,7 @@ extension Claim {
   public init(
     _ title: String, script: [UInt8], expectation: Expectation = .unsatisfiable,
     budget: UInt32 = Claim.defaultBudget, parties: [PublicKey] = [], spends: [Spend]
-  ) throws(Malformed) {
+  ) throws(FormatError) {
     let terms = Terms(parties: parties.sorted(), spends: spends.sorted())
     try self.init(
       title, script: script, expectation: expectation, budget: budget, attachment: terms.attachment)
@@ -56,7 +56,7 @@ extension Claim {
   /// Throws unless the attachment is the one encoding of valid lists. `SignedClaim` checks this when
   /// it is decoded, so the ledger never executes a claim with any other attachment.
   var terms: Terms {
-    get throws(Malformed) { attachment.isEmpty ? Terms() : try Terms(decoding: attachment) }
+    get throws(FormatError) { attachment.isEmpty ? Terms() : try Terms(decoding: attachment) }
   }
 
   struct Terms: Canonical {
@@ -73,7 +73,7 @@ extension Claim {
 }
 
 extension Claim.Terms {
-  init(from reader: inout ByteReader) throws(Malformed) {
+  init(from reader: inout ByteReader) throws(FormatError) {
     parties = try reader.readFixedArray("parties", limit: Claim.partyLimit)
     spends = try reader.readArray("spends", limit: Claim.spendLimit, minimumSize: 64)
     guard parties.isStrictlyAscending else { throw .notCanonical("list of parties") }

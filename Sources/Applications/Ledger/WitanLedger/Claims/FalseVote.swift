@@ -48,7 +48,7 @@ public struct FalseVote: Equatable, Sendable, CodableAsBytes {
       writer.write(bytes: values)
     }
 
-    public init(from reader: inout ByteReader) throws(Malformed) {
+    public init(from reader: inout ByteReader) throws(FormatError) {
       claim = try reader.readFixed()
       values = try reader.readBytes("bytes of a counterexample", limit: Claim.scriptBytes)
     }
@@ -92,7 +92,7 @@ public struct FalseVote: Equatable, Sendable, CodableAsBytes {
   public var time: Timestamp { block?.header.timestamp ?? vote.statement.provedAt }
 
   /// The reason why evidence is rejected.
-  public enum Fault: Error, Hashable, Sendable, CustomStringConvertible {
+  public enum VerificationError: Error, Hashable, Sendable, CustomStringConvertible {
     /// The statement isn't a vote for a block.
     case noVote(StatementKind)
     /// The vote is for another block.
@@ -116,7 +116,9 @@ public struct FalseVote: Equatable, Sendable, CodableAsBytes {
   }
 
   /// Verifies the evidence against known memberships, and returns the block's fault.
-  public func verify(by verifier: Verifier, _ examiner: BlockExaminer) throws(Fault) -> BlockFault {
+  public func verify(by verifier: Verifier, _ examiner: BlockExaminer) throws(VerificationError)
+    -> BlockError
+  {
     let members = verifier.members(of: vote.statement.epoch)?.members ?? []
     guard let member = members.first(where: { $0.id == culprit }) else { throw .notMember(culprit) }
     try verifyVote(key: member.key, chain: verifier.chain, scheme: examiner.scheme)
@@ -125,7 +127,9 @@ public struct FalseVote: Equatable, Sendable, CodableAsBytes {
 
   /// Verifies that the culprit voted for this block, given its permanent key. Membership doesn't
   /// matter: a correct replica never votes for an invalid block.
-  public func verifyVote(key: PublicKey, chain: Digest, scheme: SignatureScheme) throws(Fault) {
+  public func verifyVote(key: PublicKey, chain: Digest, scheme: SignatureScheme)
+    throws(VerificationError)
+  {
     let statement = vote.statement
     switch subject {
     case .block(let block):
@@ -143,10 +147,10 @@ public struct FalseVote: Equatable, Sendable, CodableAsBytes {
 
   /// Verifies that the block is invalid, and returns its fault. Only the requests in the excerpt
   /// are examined, because a fault among them makes the whole block invalid.
-  public func verifyBlock(_ examiner: BlockExaminer) throws(Fault) -> BlockFault {
+  public func verifyBlock(_ examiner: BlockExaminer) throws(VerificationError) -> BlockError {
     guard let counterexample else {
-      guard let (fault, _) = examiner.findFormalFault(in: requests) else { throw .validBlock }
-      return fault
+      guard let (error, _) = examiner.findFormalError(in: requests) else { throw .validBlock }
+      return error
     }
     guard let claims = try? examiner.claims(of: requests).map(\.claim),
       let index = claims.firstIndex(where: { $0.digest == counterexample.claim }),
@@ -179,7 +183,7 @@ public struct FalseVote: Equatable, Sendable, CodableAsBytes {
     }
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     vote = try SignedStatement(from: &reader)
     if vote.statement.kind == .proved {
       subject = .request(try Request(from: &reader))

@@ -49,17 +49,17 @@ public struct FalseVoteDetector: Sendable {
     _ block: Block, _ examiner: BlockExaminer, asking adjudicator: some Adjudicator
   ) -> [FalseVote] {
     guard !refused.contains(where: { $0.block.header.digest == block.digest }),
-      let found = Self.findFault(in: block, examiner, asking: adjudicator)
+      let found = Self.findFalseVote(in: block, examiner, asking: adjudicator)
     else { return [] }
     if refused.count >= Self.limits.blocks { refused.removeFirst() }
     refused.append(found)
     return votes.compactMap(found.evidence)
   }
 
-  private static func findFault(
+  private static func findFalseVote(
     in block: Block, _ examiner: BlockExaminer, asking adjudicator: some Adjudicator
   ) -> RefusedBlock? {
-    if let (_, indexes) = examiner.findFormalFault(in: block.requests) {
+    if let (_, indexes) = examiner.findFormalError(in: block.requests) {
       return RefusedBlock(block: BlockExcerpt(block, at: indexes))
     }
     for (index, request) in block.requests.enumerated() {

@@ -53,7 +53,7 @@ public struct SignedClaim: Hashable, Sendable, CodableAsBytes {
 
   /// Verifies the signatures of the author and the parties, and that the owner of each spent item
   /// is among them. Returns the first missing or wrong signature, or nil. Doesn't use the solver.
-  public func signatureFault(chain: Digest, scheme: SignatureScheme) -> ClaimFault? {
+  public func signatureError(chain: Digest, scheme: SignatureScheme) -> ClaimError? {
     let bytes = Self.signedBytes(of: claim, author: author, chain: chain)
     let isRight = { (signature: Signature, key: PublicKey) in
       bytes.withUnsafeBytes { scheme.verifies(signature, of: $0, by: key) }
@@ -87,7 +87,7 @@ public struct SignedClaim: Hashable, Sendable, CodableAsBytes {
     Self.encode(claim, author, signature, countersignatures, to: &writer)
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     let claim = try Claim(from: &reader)
     _ = try claim.terms
     let author: PublicKey = try reader.readFixed()

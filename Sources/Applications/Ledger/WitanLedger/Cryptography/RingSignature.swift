@@ -131,7 +131,7 @@ extension RingSignature: CodableAsBytes {
     writer.write(responses)
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     try self.init(
       tag: reader.read(), challenge: reader.read(),
       responses: reader.readArray(

@@ -89,7 +89,7 @@ public struct Economy: Equatable, Sendable, CanonicalAsCBOR {
   }
 
   /// The first invalid rule; nil if the rules are valid.
-  public var fault: StaticName? {
+  public var problem: StaticName? {
     if difficultyUnit == 0 { return "difficulty unit" }
     if minimumStake == 0 { return "minimum stake" }
     let shares = [falseVotePenalty, doubleSigningPenalty, omissionPenalty, whistleblowerShare]

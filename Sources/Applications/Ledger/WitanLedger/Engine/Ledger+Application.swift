@@ -15,8 +15,8 @@ extension Ledger.Rules {
   /// Checks the rules for a block as a whole: no conflicting claims, and no more than the block's
   /// budget.
   public func validate(_ block: Block, in state: Snapshot) -> Verdict {
-    let fault = network?.examiner.jointFault(in: block.requests)
-    return fault.map { .invalid($0.reason) } ?? .valid
+    let error = network?.examiner.jointError(in: block.requests)
+    return error.map { .invalid($0.reason) } ?? .valid
   }
 
   /// Requests with claims are proposed by descending difficulty.
@@ -39,11 +39,11 @@ extension Ledger.Rules {
     guard !operations.isEmpty else { return nil }
     guard var examiner = network?.examiner else { return .refusal("this ledger has no network") }
     examiner.rules.claimBudget = parameters.claimBudget
-    if let fault = examiner.jointFault(in: [request])
+    if let error = examiner.jointError(in: [request])
       ?? examiner.screen(operations.compactMap(\.claim))
     {
-      if case .claim(_, .budget) = fault { return .refusal("\(fault)", isFinal: false) }
-      return .refusal("\(fault)")
+      if case .claim(_, .budget) = error { return .refusal("\(error)", isFinal: false) }
+      return .refusal("\(error)")
     }
     let disputed = operations.compactMap { $0.falseVote?.disputedClaim(examiner) }
     guard disputed.allSatisfy({ $0.budget <= parameters.claimBudget }) else {

@@ -31,7 +31,7 @@ public struct LedgerProof: Equatable, Sendable, Canonical {
     writer.write(proof)
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     for byte in Self.magic {
       guard try reader.readUInt8() == byte else { throw .invalid("beginning of a proof") }
     }

@@ -3,7 +3,7 @@ import Witan
 /// Anonymous attribution of theorems by ring signatures.
 extension Draft {
   /// Registers a ring. Any client may do so; being listed commits a key to nothing.
-  mutating func formRing(_ keys: [PublicKey], in context: Context) throws(LedgerRefusal) {
+  mutating func formRing(_ keys: [PublicKey], in context: Context) throws(LedgerError) {
     guard RingSignature.ringSizes.contains(keys.count),
       zip(keys, keys.dropFirst()).allSatisfy({ $0 < $1 })
     else { throw .badRing }
@@ -15,7 +15,7 @@ extension Draft {
   /// again in that ring.
   mutating func attribute(
     _ digest: Digest, to ring: Digest, _ signature: RingSignature, in context: Context
-  ) throws(LedgerRefusal) {
+  ) throws(LedgerError) {
     let network = try context.requireNetwork()
     guard case .ring(let keys)? = try record(.ring(ring)) else { throw .unknownRing }
     guard var theorem = try record(.theorem(digest)).theorem else { throw .unproved }

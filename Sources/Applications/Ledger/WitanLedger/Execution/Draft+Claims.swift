@@ -9,7 +9,7 @@ extension Draft {
   /// wait for their quorum, so that each validator can submit its own.
   mutating func settle(
     _ certificate: VerdictCertificate, _ events: inout [Ledger.Event], in context: Context
-  ) throws(LedgerRefusal) {
+  ) throws(LedgerError) {
     var verdicts = certificate.verdicts
     guard let claim = verdicts.first?.outcome.claim else { throw .malformed }
     guard verdicts.allSatisfy({ $0.outcome.claim == claim }) else { throw .malformed }
@@ -44,7 +44,7 @@ extension Draft {
 
   private mutating func verify(
     _ verdicts: [SignedOutcome], of members: EpochMembers, in context: Context
-  ) throws(LedgerRefusal) {
+  ) throws(LedgerError) {
     let network = try context.requireNetwork()
     var seen: Set<ReplicaID> = []
     for verdict in verdicts {
@@ -64,7 +64,7 @@ extension Draft {
   /// the cost, a member with less than half of the stake still gets back less than it has burnt.
   private mutating func closeDeposit(
     of proved: ProvedClaim, for outcome: ClaimOutcome, in context: Context
-  ) throws(LedgerRefusal) -> Amount {
+  ) throws(LedgerError) -> Amount {
     let fees = context.economy.fees
     let cost = fees.cost(ofDifficulty: outcome.difficulty, deposit: proved.deposit)
     try release(proved.deposit, to: proved.submitter, burning: cost)
@@ -76,7 +76,7 @@ extension Draft {
   private mutating func issue(
     forDifficulty difficulty: UInt64, upTo limit: Amount, _ events: inout [Ledger.Event],
     in context: Context
-  ) throws(LedgerRefusal) -> Amount {
+  ) throws(LedgerError) -> Amount {
     guard difficulty > 0, limit > 0 else { return 0 }
     var supply = try supply()
     if context.economy.second(at: supply.rewardedAt) < context.economy.second(at: context.timestamp)
@@ -103,7 +103,7 @@ extension Draft {
   private mutating func credit(
     _ verdicts: [SignedOutcome], _ before: SettledClaim, among members: EpochMembers,
     _ events: inout [Ledger.Event], in context: Context
-  ) throws(LedgerRefusal) {
+  ) throws(LedgerError) {
     var settled = before
     let outcome = settled.outcome
     let shares = RewardShares.split(settled.reward, by: members.seats.map(\.power.rawValue))

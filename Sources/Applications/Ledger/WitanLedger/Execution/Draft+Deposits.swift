@@ -4,16 +4,16 @@ import WitanProofs
 /// Fees and deposits.
 extension Draft {
   /// Burns a fee from the client's balance.
-  mutating func charge(_ fee: Amount, in context: Context) throws(LedgerRefusal) {
+  mutating func charge(_ fee: Amount, in context: Context) throws(LedgerError) {
     try hold(fee, of: context.client)
     try release(fee, to: context.client, burning: fee)
   }
 
-  mutating func charge(records count: Int, in context: Context) throws(LedgerRefusal) {
+  mutating func charge(records count: Int, in context: Context) throws(LedgerError) {
     try charge(context.economy.fees.record.times(UInt64(count)), in: context)
   }
 
-  private mutating func hold(_ amount: Amount, of key: PublicKey) throws(LedgerRefusal) {
+  private mutating func hold(_ amount: Amount, of key: PublicKey) throws(LedgerError) {
     guard amount > 0 else { return }
     var account = try account(key)
     var supply = try supply()
@@ -26,7 +26,7 @@ extension Draft {
   /// Pays out held tokens, except for a part that is burnt.
   mutating func release(
     _ amount: Amount, to key: PublicKey, burning fee: Amount = 0
-  ) throws(LedgerRefusal) {
+  ) throws(LedgerError) {
     guard amount > 0 else { return }
     var supply = try supply()
     supply.held = try supply.held.minus(amount)
@@ -38,7 +38,7 @@ extension Draft {
   /// Creates or raises a deposit. Its record is permanent, as ``Ledger/isPaid(_:)`` requires.
   mutating func deposit(
     _ amount: Amount, for commitment: Digest, in context: Context
-  ) throws(LedgerRefusal) {
+  ) throws(LedgerError) {
     let key = StateKey.deposit(context.client, commitment: commitment)
     var deposit =
       try record(key).deposit ?? Deposit(height: context.height, time: context.timestamp)
@@ -54,7 +54,7 @@ extension Draft {
   /// the first use.
   mutating func useDeposit(
     for operation: LedgerOperation, in context: Context
-  ) throws(LedgerRefusal) -> (since: SequenceNumber, paidAt: Timestamp, held: Amount) {
+  ) throws(LedgerError) -> (since: SequenceNumber, paidAt: Timestamp, held: Amount) {
     let required = operation.requiredDeposit(context.economy.fees)
     let key = StateKey.deposit(context.client, commitment: operation.commitment(by: context.client))
     let found = try record(key).deposit

@@ -8,7 +8,7 @@ import WitanProofs
 extension Draft {
   /// Records a proved claim and marks its spends, once. The oldest deposit determines the author of
   /// its theorem, even if a copy of the claim ran first.
-  mutating func prove(_ signed: SignedClaim, in context: Context) throws(LedgerRefusal) {
+  mutating func prove(_ signed: SignedClaim, in context: Context) throws(LedgerError) {
     let claim = signed.claim
     let (since, _, deposit) = try useDeposit(for: .prove(signed), in: context)
     let theorem = StateKey.theorem(claim.theorem)
@@ -35,10 +35,10 @@ extension Draft {
   /// Slashes a validator that voted for an invalid block, or said that it had proved a false claim.
   mutating func denounce(
     _ vote: FalseVote, _ events: inout [Ledger.Event], in context: Context
-  ) throws(LedgerRefusal) {
+  ) throws(LedgerError) {
     let network = try context.requireNetwork()
     let key = try validator(vote.culprit).key
-    do throws(FalseVote.Fault) {
+    do throws(FalseVote.VerificationError) {
       try vote.verifyVote(key: key, chain: network.genesis.digest, scheme: network.scheme)
       _ = try vote.verifyBlock(network.examiner)
     } catch { throw .noOffence }
@@ -77,7 +77,7 @@ extension LedgerOperation {
   var falseVote: FalseVote? { if case .denounce(let vote) = self { vote } else { nil } }
 
   /// The claim in an encoded operation; nil for other kinds of operation.
-  static func claim(in bytes: [UInt8]) throws(Malformed) -> SignedClaim? {
+  static func claim(in bytes: [UInt8]) throws(FormatError) -> SignedClaim? {
     guard carriesClaim(bytes) else { return nil }
     return try LedgerOperation(decoding: bytes).claim
   }
@@ -86,7 +86,7 @@ extension LedgerOperation {
 extension BlockExaminer {
   /// The reason why requests can't be in one block, regardless of the solver's rulings; nil if they
   /// can.
-  func jointFault(in requests: [Request]) -> BlockFault? {
-    do throws(BlockFault) { return jointFault(of: try claims(of: requests)) } catch { return error }
+  func jointError(in requests: [Request]) -> BlockError? {
+    do throws(BlockError) { return jointError(of: try claims(of: requests)) } catch { return error }
   }
 }

@@ -13,20 +13,20 @@ extension Draft {
   private static let leastMembers = 4
 
   /// Has the members chosen again.
-  mutating func outdateChoice() throws(LedgerRefusal) {
+  mutating func outdateChoice() throws(LedgerError) {
     var seating = try record(.seating).seating
     seating.isOutdated = true
     try set(.seating, .seating(seating))
   }
 
-  mutating func chosenMembers() throws(LedgerRefusal) -> EpochMembers {
+  mutating func chosenMembers() throws(LedgerError) -> EpochMembers {
     if let chosen = try record(.chosenMembers).epochMembers { return chosen }
     return try epochMembers()
   }
 
   private mutating func update(
     _ id: ReplicaID, _ change: (inout Validator) -> Void
-  ) throws(LedgerRefusal) {
+  ) throws(LedgerError) {
     var validator = try validator(id)
     change(&validator)
     try set(.validator(id), .validator(validator))
@@ -35,7 +35,7 @@ extension Draft {
   // MARK: Choices
 
   /// Follows the stakes, at most once in a term: each epoch makes all later receipts longer.
-  mutating func chooseMembers(in context: Context) throws(LedgerRefusal) {
+  mutating func chooseMembers(in context: Context) throws(LedgerError) {
     var seating = try record(.seating).seating
     guard seating.isOutdated, context.timestamp >= seating.nextChoice else { return }
     let members = try epochMembers()
@@ -62,7 +62,7 @@ extension Draft {
   }
 
   /// Records the members of a new epoch.
-  mutating func begin(_ next: EpochMembers, in context: Context) throws(LedgerRefusal) {
+  mutating func begin(_ next: EpochMembers, in context: Context) throws(LedgerError) {
     let former = try epochMembers()
     guard next.epoch > former.epoch else { return }
     try set(.epochMembers, .epochMembers(next))
@@ -81,7 +81,7 @@ extension Draft {
   }
 
   /// Takes over the members of an approved change or a recovery, before their epoch begins.
-  mutating func appoint(_ members: [Member], in context: Context) throws(LedgerRefusal) {
+  mutating func appoint(_ members: [Member], in context: Context) throws(LedgerError) {
     let present = try epochMembers()
     let appointed = EpochMembers(epoch: present.epoch, members: members)
     for seat in present.seats where appointed.index(of: seat.id) == nil {
@@ -126,7 +126,7 @@ extension Draft {
   /// nor a halt of the network can make a member miss several roll calls at once.
   mutating func attend(
     _ number: UInt64, _ events: inout [Ledger.Event], in context: Context
-  ) throws(LedgerRefusal) {
+  ) throws(LedgerError) {
     let members = try epochMembers()
     guard case .name(let id)? = try record(.validatorKey(context.client)),
       members.index(of: id) != nil, try validator(id).key == context.client
@@ -150,7 +150,7 @@ extension Draft {
 
   private mutating func suspendAbsent(
     after rollCall: UInt64, _ events: inout [Ledger.Event], in context: Context
-  ) throws(LedgerRefusal) {
+  ) throws(LedgerError) {
     let members = try epochMembers()
     var chosen: [Validator] = []
     for seat in try chosenMembers().seats { chosen.append(try validator(seat.id)) }

@@ -82,12 +82,12 @@ extension Draft {
   /// evidence from any epoch can be verified.
   mutating func convict(
     _ evidence: Evidence, _ events: inout [Ledger.Event], in context: Context
-  ) throws(LedgerRefusal) {
+  ) throws(LedgerError) {
     let network = try context.requireNetwork()
     // Otherwise a validator could have its future offences punished while it has no stake.
     guard try evidence.epoch <= epochMembers().epoch else { throw .early }
     let key = try validator(evidence.culprit).key
-    do throws(EvidenceFault) {
+    do throws(EvidenceError) {
       try evidence.verify(key: key, chain: network.genesis.digest, scheme: network.scheme)
     } catch { throw .noOffence }
     try report(Offence(evidence), by: .convict(evidence), &events, in: context)
@@ -101,7 +101,7 @@ extension Draft {
   mutating func report(
     _ offence: Offence, by operation: LedgerOperation, _ events: inout [Ledger.Event],
     in context: Context
-  ) throws(LedgerRefusal) {
+  ) throws(LedgerError) {
     let economy = context.economy
     let (since, paidAt, _) = try useDeposit(for: operation, in: context)
     var punished: SequenceNumber?
@@ -132,7 +132,7 @@ extension Draft {
   /// Counts a false vote in the culprit's accuracy, and notes what it has lost of its former `stake`.
   private mutating func recordFalseVote(
     of id: ReplicaID, isNew: Bool, had stake: Amount, in context: Context
-  ) throws(LedgerRefusal) {
+  ) throws(LedgerError) {
     var validator = try validator(id)
     if isNew { validator.accuracy.record(isCorrect: false, window: context.economy.accuracyWindow) }
     validator.lostByFalseVotes = validator.lostByFalseVotes.tallied(
@@ -143,7 +143,7 @@ extension Draft {
   /// Takes the penalty for an offence, and returns it.
   private mutating func punish(
     _ offence: Offence, in context: Context
-  ) throws(LedgerRefusal) -> Amount {
+  ) throws(LedgerError) -> Amount {
     let taken = try slash(offence.culprit, context.economy.penalty(for: offence.kind), of: 10_000)
     try set(.offence(offence.digest), .mark(context.height))
     var supply = try supply()
@@ -158,7 +158,7 @@ extension Draft {
   /// Takes a share of all of a validator's stake, including stake that is being withdrawn.
   private mutating func slash(
     _ id: ReplicaID, _ share: UInt64, of whole: UInt64
-  ) throws(LedgerRefusal) -> Amount {
+  ) throws(LedgerError) -> Amount {
     var validator = try validator(id)
     var taken = validator.stake.share(share, of: whole)
     validator.stake = try validator.stake.minus(taken)

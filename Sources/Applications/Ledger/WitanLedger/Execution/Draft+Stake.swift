@@ -5,7 +5,7 @@ extension Draft {
   /// Adds a validator without stake.
   mutating func addValidator(
     _ id: ReplicaID, key: PublicKey, owner: PublicKey
-  ) throws(LedgerRefusal) -> Validator {
+  ) throws(LedgerError) -> Validator {
     guard try record(.validator(id)) == nil, try record(.validatorKey(key)) == nil else {
       throw .taken
     }
@@ -17,7 +17,7 @@ extension Draft {
 
   /// Adds a validator to the roster. A place costs the minimum stake for as long as it is held;
   /// otherwise the roster could be filled for free.
-  mutating func enroll(_ id: ReplicaID) throws(LedgerRefusal) {
+  mutating func enroll(_ id: ReplicaID) throws(LedgerError) {
     var roster = try roster()
     let index = roster.firstIndex { $0 >= id } ?? roster.endIndex
     if index < roster.endIndex, roster[index] == id { return }
@@ -30,7 +30,7 @@ extension Draft {
   /// registering it first.
   mutating func register(
     _ id: ReplicaID, key: PublicKey, _ signature: Signature, in context: Context
-  ) throws(LedgerRefusal) {
+  ) throws(LedgerError) {
     let network = try context.requireNetwork()
     let signed = LedgerOperation.registration(
       id, owner: context.client, chain: network.genesis.digest)
@@ -43,7 +43,7 @@ extension Draft {
 
   mutating func stake(
     _ amount: Amount, on id: ReplicaID, in context: Context
-  ) throws(LedgerRefusal) {
+  ) throws(LedgerError) {
     var validator = try validator(id, of: context.client)
     let before = validator.stake
     validator.stake = try before.plus(amount)
@@ -66,7 +66,7 @@ extension Draft {
   /// be slashed until it is paid out.
   mutating func unstake(
     _ amount: Amount, of id: ReplicaID, in context: Context
-  ) throws(LedgerRefusal) {
+  ) throws(LedgerError) {
     guard amount > 0 else { throw .nothing }
     var validator = try validator(id, of: context.client)
     guard validator.leaving.count < Validator.leavingLimit else { throw .crowded }
@@ -81,7 +81,7 @@ extension Draft {
 
   /// Pays out what is due, unless it still backs the validator's vote because the epoch hasn't
   /// ended.
-  mutating func withdraw(_ id: ReplicaID, in context: Context) throws(LedgerRefusal) {
+  mutating func withdraw(_ id: ReplicaID, in context: Context) throws(LedgerError) {
     var validator = try validator(id, of: context.client)
     let isDue = { (part: Validator.Leaving) in part.due.map { $0 <= context.timestamp } ?? false }
     let due = validator.leaving.filter(isDue)

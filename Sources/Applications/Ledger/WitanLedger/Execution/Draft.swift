@@ -17,22 +17,22 @@ struct Draft {
 
   /// Runs `body` on a draft, and writes its changes.
   static func run(
-    in tx: inout Ledger.Rules.Transaction, _ body: (inout Draft) throws(LedgerRefusal) -> Void
+    in tx: inout Ledger.Rules.Transaction, _ body: (inout Draft) throws(LedgerError) -> Void
   ) throws {
     var draft = Draft(state: tx.state)
     try body(&draft)
     for (key, record) in try (consume draft).changes() { try tx.set(key.row, to: record) }
   }
 
-  mutating func record(_ key: StateKey) throws(LedgerRefusal) -> Record? {
+  mutating func record(_ key: StateKey) throws(LedgerError) -> Record? {
     entries[try index(of: key)].now
   }
 
-  mutating func set(_ key: StateKey, _ record: Record?) throws(LedgerRefusal) {
+  mutating func set(_ key: StateKey, _ record: Record?) throws(LedgerError) {
     entries[try index(of: key)].now = record
   }
 
-  private mutating func index(of key: StateKey) throws(LedgerRefusal) -> Int {
+  private mutating func index(of key: StateKey) throws(LedgerError) -> Int {
     let known =
       entries.count <= Self.linearSearchLimit
       ? entries.firstIndex { $0.key == key } : indexes[key]
@@ -51,7 +51,7 @@ struct Draft {
   }
 
   /// The changes, sorted by first access. Throws if the total value would change.
-  func changes() throws(LedgerRefusal) -> [(key: StateKey, record: Record?)] {
+  func changes() throws(LedgerError) -> [(key: StateKey, record: Record?)] {
     var sum: Int128 = 0
     var changes: [(key: StateKey, record: Record?)] = []
     for entry in entries where entry.now != entry.before {
@@ -64,11 +64,11 @@ struct Draft {
 }
 
 extension Draft {
-  mutating func account(_ key: PublicKey) throws(LedgerRefusal) -> Account {
+  mutating func account(_ key: PublicKey) throws(LedgerError) -> Account {
     try record(.account(key)).account
   }
 
-  mutating func pay(_ amount: Amount, to key: PublicKey) throws(LedgerRefusal) {
+  mutating func pay(_ amount: Amount, to key: PublicKey) throws(LedgerError) {
     var account = try account(key)
     account.balance = try account.balance.plus(amount)
     try set(.account(key), .account(account))
@@ -77,7 +77,7 @@ extension Draft {
   /// Deducts an amount and uses up the account's next nonce.
   mutating func spend(
     _ amount: Amount, of key: PublicKey, nonce: UInt64
-  ) throws(LedgerRefusal) {
+  ) throws(LedgerError) {
     var account = try account(key)
     guard account.nonce == nonce, nonce < .max else { throw .wrongNonce }
     guard amount > 0 else { throw .nothing }
@@ -86,22 +86,22 @@ extension Draft {
     try set(.account(key), .account(account))
   }
 
-  mutating func validator(_ id: ReplicaID) throws(LedgerRefusal) -> Validator {
+  mutating func validator(_ id: ReplicaID) throws(LedgerError) -> Validator {
     guard let validator = try record(.validator(id)).validator else { throw .unknownValidator }
     return validator
   }
 
-  mutating func validator(_ id: ReplicaID, of owner: PublicKey) throws(LedgerRefusal) -> Validator {
+  mutating func validator(_ id: ReplicaID, of owner: PublicKey) throws(LedgerError) -> Validator {
     let validator = try validator(id)
     guard validator.owner == owner else { throw .notOwner }
     return validator
   }
 
-  mutating func roster() throws(LedgerRefusal) -> [ReplicaID] { try record(.roster).roster }
+  mutating func roster() throws(LedgerError) -> [ReplicaID] { try record(.roster).roster }
 
-  mutating func epochMembers() throws(LedgerRefusal) -> EpochMembers {
+  mutating func epochMembers() throws(LedgerError) -> EpochMembers {
     try record(.epochMembers).epochMembers ?? EpochMembers(epoch: 0, seats: [])
   }
 
-  mutating func supply() throws(LedgerRefusal) -> Supply { try record(.supply).supply }
+  mutating func supply() throws(LedgerError) -> Supply { try record(.supply).supply }
 }

@@ -4,7 +4,7 @@ import WitanProofs
 /// Execution of a block.
 extension Ledger {
   /// Decodes a request's operations.
-  static func operations(of request: Request) throws(LedgerRefusal) -> [LedgerOperation] {
+  static func operations(of request: Request) throws(LedgerError) -> [LedgerOperation] {
     var operations: [LedgerOperation] = []
     for bytes in request.commands {
       do { operations.append(try CBOR.decode(from: bytes)) } catch { throw .malformed }
@@ -16,7 +16,7 @@ extension Ledger {
   /// verification.
   public mutating func execute(
     _ requests: [Request], in header: BlockHeader
-  ) throws(LedgerRefusal) -> [LedgerReceipt] {
+  ) throws(LedgerError) -> [LedgerReceipt] {
     // No later block would take a request that had to wait.
     var parameters = Parameters()
     parameters.blockBudget = .max
@@ -25,7 +25,7 @@ extension Ledger {
 
   /// The same for a block that may follow a change of the network.
   @discardableResult
-  public mutating func execute(_ block: BlockInput) throws(LedgerRefusal) -> [LedgerReceipt] {
+  public mutating func execute(_ block: BlockInput) throws(LedgerError) -> [LedgerReceipt] {
     events = []
     transition = nil
     var after = state
@@ -52,7 +52,7 @@ extension Ledger.Rules {
     try findDoubleSpends(in: block.requests, &tx)
     awaitedMembers = block.awaitedMembers
     let context = context(of: tx)
-    try Draft.run(in: &tx) { (draft) throws(LedgerRefusal) in
+    try Draft.run(in: &tx) { (draft) throws(LedgerError) in
       if let members = block.change?.members {
         if block.hasAppointedMembers { try draft.appoint(members, in: context) }
         try draft.begin(EpochMembers(epoch: block.header.epoch, members: members), in: context)
@@ -82,9 +82,9 @@ extension Ledger.Rules {
   public mutating func charge(_ request: Request, in tx: inout Transaction) throws {
     let count = request.operations.count(where: LedgerOperation.needsVerification)
     guard count > 0 else { return }
-    guard verifications + count <= Ledger.verificationLimit else { throw LedgerRefusal.crowded }
+    guard verifications + count <= Ledger.verificationLimit else { throw LedgerError.crowded }
     let context = context(of: tx)
-    try Draft.run(in: &tx) { (draft) throws(LedgerRefusal) in
+    try Draft.run(in: &tx) { (draft) throws(LedgerError) in
       try draft.charge(context.economy.fees.verification.times(UInt64(count)), in: context)
     }
     verifications += count
@@ -105,7 +105,7 @@ struct AccountNonce: Hashable, Sendable {
 extension Ledger {
   /// The ledger's commands and table. Its client is an `ApplicationClient<Ledger.Rules>`.
   public struct Rules: ReplicatedApplication {
-    public typealias Failure = LedgerRefusal
+    public typealias Failure = LedgerError
 
     public static let records = Table<StateKey, Record>("r", .public)
     /// A refused operation pays nothing for the signatures that it had verified.
@@ -140,11 +140,11 @@ extension Ledger {
       _ operation: LedgerOperation, in tx: inout Transaction
     ) throws -> Done {
       if let nonce = operation.spends, conflicts.contains(.init(account: tx.sender, nonce: nonce)) {
-        throw LedgerRefusal.doubleSpend
+        throw LedgerError.doubleSpend
       }
       var events: [Ledger.Event] = []
       let context = context(of: tx)
-      try Draft.run(in: &tx) { (draft) throws(LedgerRefusal) in
+      try Draft.run(in: &tx) { (draft) throws(LedgerError) in
         try operation.run(on: &draft, &events, in: context)
       }
       for event in events { try tx.emit(event) }
@@ -178,7 +178,7 @@ struct Context {
   let network: Ledger.Network?
   let awaitedMembers: [ReplicaID]
 
-  func requireNetwork() throws(LedgerRefusal) -> Ledger.Network {
+  func requireNetwork() throws(LedgerError) -> Ledger.Network {
     guard let network else { throw .noNetwork }
     return network
   }
@@ -187,7 +187,7 @@ struct Context {
 extension LedgerOperation {
   func run(
     on draft: inout Draft, _ events: inout [Ledger.Event], in context: Context
-  ) throws(LedgerRefusal) {
+  ) throws(LedgerError) {
     switch self {
     case .transfer(let receiver, let amount, let nonce):
       try draft.spend(amount, of: context.client, nonce: nonce)

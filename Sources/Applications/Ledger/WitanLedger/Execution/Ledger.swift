@@ -68,10 +68,10 @@ public struct Ledger: Sendable {
   public internal(set) var transition: StateTransition?
 
   /// Opens an existing state.
-  public init(state: StateMap, network: Network? = nil) throws(LedgerRefusal) {
+  public init(state: StateMap, network: Network? = nil) throws(LedgerError) {
     self.state = state
     self.network = network
-    guard case .economy(let economy)? = try Self.record(.economy, in: state), economy.fault == nil
+    guard case .economy(let economy)? = try Self.record(.economy, in: state), economy.problem == nil
     else {
       throw .unreadable
     }
@@ -97,30 +97,30 @@ public struct Ledger: Sendable {
   /// Commits to the whole state. Zero if the state is damaged.
   public var root: Digest { (try? state.root) ?? .zero }
 
-  static func record(_ key: StateKey, in state: StateMap) throws(LedgerRefusal) -> Record? {
+  static func record(_ key: StateKey, in state: StateMap) throws(LedgerError) -> Record? {
     do {
       return try state.value(of: key.row.key).map { try CBOR.decode(from: $0) }
     } catch { throw .unreadable }
   }
 
   /// The record at a key, including changes of the current block.
-  public func record(_ key: StateKey) throws(LedgerRefusal) -> Record? {
+  public func record(_ key: StateKey) throws(LedgerError) -> Record? {
     try Self.record(key, in: state)
   }
 
   /// The account of a key; empty if it doesn't exist.
-  public func account(of key: PublicKey) throws(LedgerRefusal) -> Account {
+  public func account(of key: PublicKey) throws(LedgerError) -> Account {
     try record(.account(key)).account
   }
 
   /// The validator of this name, if it exists.
-  public func validator(_ id: ReplicaID) throws(LedgerRefusal) -> Validator? {
+  public func validator(_ id: ReplicaID) throws(LedgerError) -> Validator? {
     try record(.validator(id)).validator
   }
 
   /// The validators on the roster, by name: those that reached the minimum stake and haven't
   /// withdrawn below it.
-  public func validators() throws(LedgerRefusal) -> [Validator] {
+  public func validators() throws(LedgerError) -> [Validator] {
     do { return try Self.validators(in: Snapshot(state)) } catch { throw .unreadable }
   }
 
@@ -130,10 +130,10 @@ public struct Ledger: Sendable {
     }
   }
 
-  public func supply() throws(LedgerRefusal) -> Supply { try record(.supply).supply }
+  public func supply() throws(LedgerError) -> Supply { try record(.supply).supply }
 
   /// The members of the current epoch.
-  public func epochMembers() throws(LedgerRefusal) -> EpochMembers? {
+  public func epochMembers() throws(LedgerError) -> EpochMembers? {
     try record(.epochMembers).epochMembers
   }
 }

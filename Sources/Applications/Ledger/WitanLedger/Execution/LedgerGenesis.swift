@@ -33,15 +33,15 @@ public struct LedgerGenesis: Sendable {
 
 extension Ledger {
   /// Creates the initial state; throws for duplicate names or keys, and if a limit is exceeded.
-  public init(_ ledgerGenesis: LedgerGenesis, network: Network? = nil) throws(LedgerRefusal) {
+  public init(_ ledgerGenesis: LedgerGenesis, network: Network? = nil) throws(LedgerError) {
     let rules = Rules(ledgerGenesis, network: network)
-    do { self.init(rules, try Deployment(rules).state) } catch { throw LedgerRefusal(error) }
+    do { self.init(rules, try Deployment(rules).state) } catch { throw LedgerError(error) }
   }
 }
 
 extension LedgerGenesis {
-  func write(_ draft: inout Draft) throws(LedgerRefusal) {
-    guard economy.fault == nil, seats.count <= EpochMembers.limit else {
+  func write(_ draft: inout Draft) throws(LedgerError) {
+    guard economy.problem == nil, seats.count <= EpochMembers.limit else {
       throw .malformed
     }
     var supply = Supply()

@@ -13,7 +13,7 @@ public struct Account: Equatable, Sendable, Canonical {
     writer.write(nonce)
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     balance = try Amount(from: &reader)
     nonce = try reader.readUInt64()
   }
@@ -46,7 +46,7 @@ public struct Supply: Equatable, Sendable, Canonical {
     writer.write(recent)
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     issued = try Amount(from: &reader)
     rewarded = try Amount(from: &reader)
     burnt = try Amount(from: &reader)
@@ -70,7 +70,7 @@ public struct EpochMembers: Equatable, Sendable, Canonical {
       writer.write(power)
     }
 
-    public init(from reader: inout ByteReader) throws(Malformed) {
+    public init(from reader: inout ByteReader) throws(FormatError) {
       id = try ReplicaID(from: &reader)
       power = try VotingPower(from: &reader)
     }
@@ -119,7 +119,7 @@ public struct EpochMembers: Equatable, Sendable, Canonical {
     writer.write(seats)
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     epoch = try Epoch(from: &reader)
     seats = try reader.readArray("members", limit: Self.limit, minimumSize: 12)
     guard zip(seats, seats.dropFirst()).allSatisfy({ $0.id < $1.id }) else {

@@ -28,7 +28,7 @@ public struct Amount: Hashable, Comparable, Sendable, CodableAsBytes, Expressibl
   }
 
   /// The sum; throws if it exceeds ``limit``.
-  public func plus(_ other: Amount) throws(LedgerRefusal) -> Amount {
+  public func plus(_ other: Amount) throws(LedgerError) -> Amount {
     let (sum, overflow) = units.addingReportingOverflow(other.units)
     guard !overflow, sum <= Self.limit.units else { throw .overflow }
     return Amount(sum)
@@ -41,7 +41,7 @@ public struct Amount: Hashable, Comparable, Sendable, CodableAsBytes, Expressibl
   }
 
   /// The difference; throws if it would be negative.
-  public func minus(_ other: Amount) throws(LedgerRefusal) -> Amount {
+  public func minus(_ other: Amount) throws(LedgerError) -> Amount {
     guard units >= other.units else { throw .insufficient }
     return Amount(units - other.units)
   }
@@ -80,7 +80,7 @@ public struct Amount: Hashable, Comparable, Sendable, CodableAsBytes, Expressibl
 
   public func encode(to writer: inout ByteWriter) { writer.write(units) }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     let units = try reader.readUInt64()
     guard units <= Self.limit.units else { throw .invalid("amount") }
     self.init(units)
@@ -92,7 +92,7 @@ public struct Amount: Hashable, Comparable, Sendable, CodableAsBytes, Expressibl
 
   public init(from decoder: any Decoder) throws {
     guard let amount = Amount(try String(from: decoder)) else {
-      throw Malformed.invalid("an amount of tokens")
+      throw FormatError.invalid("an amount of tokens")
     }
     self = amount
   }

@@ -75,7 +75,7 @@ extension Record: CodableAsBytes {
     }
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     switch try reader.readUInt8() {
     case 1: self = .account(try Account(from: &reader))
     case 2: self = .validator(try Validator(from: &reader))

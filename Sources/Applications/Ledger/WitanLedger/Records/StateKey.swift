@@ -79,7 +79,7 @@ extension StateKey: CodableAsBytes {
     }
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     switch try reader.readUInt8() {
     case 1: self = .account(try reader.readFixed())
     case 2: self = .validator(try ReplicaID(from: &reader))

@@ -19,7 +19,7 @@ public struct Validator: Equatable, Sendable, Canonical {
       self.due = due
     }
 
-    public init(from reader: inout ByteReader) throws(Malformed) {
+    public init(from reader: inout ByteReader) throws(FormatError) {
       amount = try Amount(from: &reader)
       due = try reader.readOptional("time of a payment")
     }
@@ -80,7 +80,7 @@ public struct Validator: Equatable, Sendable, Canonical {
     writer.write(nextRollCall)
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     id = try ReplicaID(from: &reader)
     key = try reader.readFixed()
     owner = try reader.readFixed()
@@ -133,7 +133,7 @@ public struct Accuracy: Equatable, Sendable, Canonical {
     writer.write(count)
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     newer = try reader.readUInt64()
     older = try reader.readUInt64()
     count = try reader.readUInt8()

@@ -73,7 +73,7 @@ public struct StateTransition: Equatable, Sendable {
 
   /// Verifies everything that doesn't need the state: the changes lead from one root to the other,
   /// all records are valid, and the total value is unchanged.
-  public func check(on chain: Digest) throws(TransitionFault) {
+  public func check(on chain: Digest) throws(TransitionError) {
     guard self.chain == chain else { throw .otherChain(self.chain, expected: chain) }
     try applied(to: StateMap(root: before, in: proof.source))
   }
@@ -96,7 +96,7 @@ public struct StateTransition: Equatable, Sendable {
   }
 
   /// Throws if more rewards were issued than the schedule allows, in total or in this block.
-  func check(_ economy: Economy, after old: Supply?) throws(TransitionFault) {
+  func check(_ economy: Economy, after old: Supply?) throws(TransitionError) {
     guard let (rewarded, time) = nextSupply.map({ ($0.rewarded, $0.rewardedAt) }) else { return }
     let limit = (old?.rewarded ?? 0).tallied(with: economy.emissionLimit(at: time))
     let allowed = min(economy.allowance(at: time), limit)
@@ -105,7 +105,7 @@ public struct StateTransition: Equatable, Sendable {
 
   /// Applies the changes to a state; throws unless they are valid and result in `after`.
   @discardableResult
-  func applied(to state: StateMap) throws(TransitionFault) -> StateMap {
+  func applied(to state: StateMap) throws(TransitionError) -> StateMap {
     if let twice = zip(changes, changes.dropFirst()).first(where: {
       !$0.key.lexicographicallyPrecedes($1.key)
     }) {
@@ -113,7 +113,7 @@ public struct StateTransition: Equatable, Sendable {
     }
     var next = state
     let (changed, root): (StateMap, Digest)
-    do throws(StateFault) {
+    do throws(StateError) {
       try next.apply(changes)
       // After hashing, the search for a deleted key may lead to a page that isn't in the proof.
       changed = next
@@ -144,7 +144,7 @@ public struct StateTransition: Equatable, Sendable {
   /// value created elsewhere.
   private static func checkRules(
     _ key: [UInt8], from old: Record?, to new: Record?
-  ) throws(TransitionFault) {
+  ) throws(TransitionError) {
     switch (old, new) {
     case (.supply(let old)?, .supply(let new)?) where key == StateKey.supply.row.key:
       guard new.issued >= old.issued, new.rewarded >= old.rewarded, new.burnt >= old.burnt,
@@ -157,18 +157,18 @@ public struct StateTransition: Equatable, Sendable {
 
   private static func record(
     _ key: [UInt8], in state: StateMap
-  ) throws(TransitionFault) -> Record? {
+  ) throws(TransitionError) -> Record? {
     let bytes: [UInt8]?
     do { bytes = try state.value(of: key) } catch { throw .unproved(error) }
     guard let bytes else { return nil }
     do { return try Record(key: key, value: bytes) } catch {
-      throw error as? Malformed == .invalid("amount") ? .overflow(key) : .unreadable(key)
+      throw error as? FormatError == .invalid("amount") ? .overflow(key) : .unreadable(key)
     }
   }
 }
 
 /// The reason why a transition was rejected. A rejected transition changes nothing.
-public enum TransitionFault: Error, Hashable, Sendable, CustomStringConvertible {
+public enum TransitionError: Error, Hashable, Sendable, CustomStringConvertible {
   /// It belongs to another network.
   case otherChain(Digest, expected: Digest)
   /// It starts from a state other than the current one.
@@ -176,7 +176,7 @@ public enum TransitionFault: Error, Hashable, Sendable, CustomStringConvertible 
   /// Its height isn't above that of the previous transition.
   case misplaced(SequenceNumber, after: SequenceNumber)
   /// The proof doesn't show the previous state.
-  case unproved(StateFault)
+  case unproved(StateError)
   /// A key is out of order or repeated.
   case unordered([UInt8])
   /// An amount exceeds the maximum supply.
@@ -201,7 +201,7 @@ public enum TransitionFault: Error, Hashable, Sendable, CustomStringConvertible 
     case .stale(let before, let present):
       "it starts from state \(before.short), but the current state is \(present.short)"
     case .misplaced(let height, let last): "block \(height) doesn't come after block \(last)"
-    case .unproved(let fault): "its proof doesn't match the previous state: \(fault)"
+    case .unproved(let error): "its proof doesn't match the previous state: \(error)"
     case .unordered(let key): "key \(Hex.encode(key)) is out of order or repeated"
     case .overflow(let key): "the amount at key \(Hex.encode(key)) exceeds the maximum supply"
     case .unreadable(let key): "the value at key \(Hex.encode(key)) isn't a valid record"
@@ -223,7 +223,7 @@ extension StateMap {
   /// Applies a transition atomically.
   public mutating func apply(
     _ transition: StateTransition, on chain: Digest
-  ) throws(TransitionFault) {
+  ) throws(TransitionError) {
     guard transition.chain == chain else {
       throw .otherChain(transition.chain, expected: chain)
     }
@@ -259,7 +259,7 @@ public struct LedgerHistory: Sendable {
   }
 
   /// Verifies the next transition and advances to its root.
-  public mutating func append(_ transition: StateTransition) throws(TransitionFault) {
+  public mutating func append(_ transition: StateTransition) throws(TransitionError) {
     guard transition.height > height else { throw .misplaced(transition.height, after: height) }
     guard transition.before == root else {
       throw .stale(before: transition.before, present: root)
@@ -289,7 +289,7 @@ extension StateTransition: Canonical {
     writer.write(proof)
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     let version = try reader.readUInt8()
     guard version == ByteWriter.formatVersion else { throw .unknownVersion(version) }
     chain = try reader.readFixed()

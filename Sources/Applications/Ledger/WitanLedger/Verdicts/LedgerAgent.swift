@@ -105,12 +105,12 @@ extension LedgerOperation {
 extension Ledger {
   fileprivate mutating func attempt(
     _ operation: LedgerOperation, by client: PublicKey, at now: Timestamp
-  ) -> LedgerRefusal? {
+  ) -> LedgerError? {
     do {
       try application.transact(on: &state, by: client, at: now) { [application] in
         _ = try application.apply(operation, in: &$0)
       }
       return nil
-    } catch { return LedgerRefusal(error) }
+    } catch { return LedgerError(error) }
   }
 }

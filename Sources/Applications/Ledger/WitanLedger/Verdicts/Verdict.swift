@@ -35,7 +35,7 @@ public struct ClaimOutcome: Hashable, Sendable, CodableAsBytes {
     writer.write(difficulty)
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     claim = try reader.readFixed()
     let tag = try reader.readUInt8()
     guard let finding = Finding(rawValue: tag) else {
@@ -93,7 +93,7 @@ public struct SignedOutcome: Hashable, Sendable, CodableAsBytes {
     writer.write(signature)
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     outcome = try ClaimOutcome(from: &reader)
     signer = try ReplicaID(from: &reader)
     signature = try reader.readFixed()
@@ -109,7 +109,7 @@ public struct VerdictCertificate: Equatable, Sendable, CodableAsBytes {
 
   public func encode(to writer: inout ByteWriter) { writer.write(verdicts) }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     verdicts = try reader.readArray(
       "verdicts", limit: EpochMembers.limit, minimumSize: SignedOutcome.encodedSize)
   }

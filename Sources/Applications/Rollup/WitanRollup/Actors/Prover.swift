@@ -14,7 +14,7 @@ public struct Prover: Sendable {
     case finalizeEpoch(Epoch)
   }
 
-  public enum Refusal: Error { case notStarted, notNextBlock }
+  public enum OrderError: Error { case notStarted, notNextBlock }
 
   /// The most blocks in a proof. A longer backlog takes several.
   public static let blockLimit = 64
@@ -52,7 +52,7 @@ public struct Prover: Sendable {
       let headers = sessions[index].headers
       guard headers.count < Self.blockLimit,
         headers.last?.archive ?? header.previous == header.previous
-      else { throw Refusal.notNextBlock }
+      else { throw OrderError.notNextBlock }
       sessions[index].headers.append(header)
     case .finalizeEpoch(let epoch):
       let last = try sessions[session(of: epoch)].headers.last?.number ?? 0
@@ -66,7 +66,7 @@ public struct Prover: Sendable {
 
   private func session(of epoch: Epoch) throws -> Int {
     guard let index = sessions.firstIndex(where: { $0.epoch == epoch }) else {
-      throw Refusal.notStarted
+      throw OrderError.notStarted
     }
     return index
   }

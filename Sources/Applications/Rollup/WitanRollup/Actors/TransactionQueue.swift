@@ -36,7 +36,7 @@ public struct TransactionQueue: Sendable {
   /// transactions must all be able to run.
   mutating func add(
     _ transaction: RollupTransaction, in state: WorldState, allowingGap: Bool = true
-  ) throws(LedgerRefusal) -> Bool {
+  ) throws(LedgerError) -> Bool {
     let key = Pair(transaction.sender, transaction.nonce)
     guard waiting[key]?.transaction != transaction, block(of: transaction.digest) == nil else {
       return false

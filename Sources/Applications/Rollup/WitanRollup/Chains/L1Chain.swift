@@ -35,8 +35,8 @@ public struct L1Chain: Sendable {
   /// Appends a block; `body` executes its transactions.
   @discardableResult
   public mutating func append<Result>(
-    _ block: L1Block, _ body: (inout Contracts) throws(ContractRefusal) -> Result
-  ) throws(ContractRefusal) -> Result {
+    _ block: L1Block, _ body: (inout Contracts) throws(ContractError) -> Result
+  ) throws(ContractError) -> Result {
     var next = contracts
     let result = try body(&next)
     contracts = next

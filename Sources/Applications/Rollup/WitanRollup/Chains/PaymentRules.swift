@@ -22,7 +22,7 @@ struct PaymentRules: Sendable {
   /// missing.
   func apply(
     _ transaction: RollupTransaction, to accounts: inout StateMap
-  ) throws(StateFault) -> Bool {
+  ) throws(StateError) -> Bool {
     var sender = try accounts.account(of: transaction.sender)
     guard sender.nonce == transaction.nonce,
       let rest = try? sender.balance.minus(transaction.amount).minus(rules.transactionFee),
@@ -40,7 +40,7 @@ struct PaymentRules: Sendable {
   /// The hashed accounts after some transactions, or nil if one is invalid.
   func applying(
     _ transactions: ArraySlice<RollupTransaction>, to accounts: StateMap
-  ) throws(StateFault) -> StateMap? {
+  ) throws(StateError) -> StateMap? {
     var next = accounts
     for transaction in transactions where try !apply(transaction, to: &next) { return nil }
     try next.commit()
@@ -49,7 +49,7 @@ struct PaymentRules: Sendable {
 }
 
 extension StateMap {
-  func account(of key: PublicKey) throws(StateFault) -> Account {
+  func account(of key: PublicKey) throws(StateError) -> Account {
     try value(of: key.bytes).flatMap { try? Account(decoding: $0) } ?? Account()
   }
 }

@@ -20,7 +20,7 @@ public struct PendingChain: Sendable {
   public private(set) var transactions = 0
   private var unverified: ArraySlice<PendingBlock> = []
 
-  public init(_ genesis: RollupGenesis, scheme: SignatureScheme) throws(ContractRefusal) {
+  public init(_ genesis: RollupGenesis, scheme: SignatureScheme) throws(ContractError) {
     tip = try WorldState(genesis, scheme: scheme)
     verified = tip
   }
@@ -92,7 +92,7 @@ public struct PendingChain: Sendable {
     try self.init(genesis, scheme: scheme)
     let content = Array(saved.dropFirst(Digest.byteCount))
     guard saved.starts(with: SHA256.hash(content).bytes) else {
-      throw Malformed.invalid("checksum of a saved state")
+      throw FormatError.invalid("checksum of a saved state")
     }
     try content.withUnsafeBytes { bytes in
       var reader = ByteReader(bytes)

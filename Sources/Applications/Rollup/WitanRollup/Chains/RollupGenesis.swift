@@ -25,7 +25,7 @@ public struct RollupGenesis: Hashable, Sendable, CanonicalAsCBOR {
   public var chain: Digest { encodedDigest }
 
   /// A full block with its signatures fits into a request of 64 KiB.
-  public func rules() throws(ContractRefusal) -> RollupRules {
+  public func rules() throws(ContractError) -> RollupRules {
     guard var table = Timetable(slotLength: slot, slotsPerEpoch: slotsPerEpoch),
       slotsPerEpoch <= Prover.blockLimit, committeeSize <= 64
     else { throw .malformed }
@@ -39,7 +39,7 @@ public struct RollupGenesis: Hashable, Sendable, CanonicalAsCBOR {
 
   public func contracts(
     scheme: SignatureScheme = .ed25519
-  ) throws(ContractRefusal) -> Contracts {
+  ) throws(ContractError) -> Contracts {
     var genesis = Contracts.Genesis()
     genesis.validators = validators.map { ($0, Self.stake) }
     genesis.treasury = .tokens(100_000_000)

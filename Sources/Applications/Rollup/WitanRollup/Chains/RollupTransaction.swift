@@ -48,7 +48,7 @@ public struct RollupTransaction: Hashable, Sendable, CodableAsBytes {
     writer.write(signature)
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     sender = try reader.read()
     receiver = try reader.read()
     amount = try reader.read()

@@ -12,7 +12,7 @@ public struct WorldState: Sendable {
   let scheme: SignatureScheme
   private var accounts = StateMap()
 
-  public init(_ genesis: RollupGenesis, scheme: SignatureScheme) throws(ContractRefusal) {
+  public init(_ genesis: RollupGenesis, scheme: SignatureScheme) throws(ContractError) {
     rules = try genesis.rules()
     chain = genesis.chain
     self.scheme = scheme
@@ -30,7 +30,7 @@ public struct WorldState: Sendable {
   public subscript(key: PublicKey) -> Account { (try? accounts.account(of: key)) ?? Account() }
 
   /// The sender's balance after the amount and the fee.
-  func balance(after transaction: RollupTransaction) throws(LedgerRefusal) -> Amount {
+  func balance(after transaction: RollupTransaction) throws(LedgerError) -> Amount {
     try self[transaction.sender].balance.minus(transaction.amount).minus(rules.transactionFee)
   }
 
@@ -96,7 +96,7 @@ public struct WorldState: Sendable {
   /// Reads all remaining bytes. Throws unless the accounts have the root that their header names.
   mutating func restore(from reader: inout ByteReader) throws {
     guard try reader.readFixed() == chain else {
-      throw Malformed.invalid("rollup of a saved state")
+      throw FormatError.invalid("rollup of a saved state")
     }
     header = try reader.readOptional("header")
     accounts = StateMap()
@@ -105,6 +105,6 @@ public struct WorldState: Sendable {
         reader.readBytes("key", limit: 32), to: reader.readBytes("account", limit: 16))
     }
     try accounts.commit()
-    guard root == header?.stateRoot else { throw Malformed.invalid("root of a saved state") }
+    guard root == header?.stateRoot else { throw FormatError.invalid("root of a saved state") }
   }
 }

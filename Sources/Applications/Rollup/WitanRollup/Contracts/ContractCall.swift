@@ -65,7 +65,7 @@ public struct Attestation: Hashable, Sendable, CodableAsBytes {
     writer.write(signature)
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     seat = try reader.readUInt32()
     signature = try reader.readFixed()
   }

@@ -42,7 +42,7 @@ extension ContractDraft {
   mutating func nextSeed() throws -> NextSeed { try required(L1.seed) }
 
   private func required<Value>(_ row: Row<Value>) throws -> Value {
-    guard let value = try tx[row] else { throw ContractRefusal.unreadable }
+    guard let value = try tx[row] else { throw ContractError.unreadable }
     return value
   }
 
@@ -74,11 +74,11 @@ extension ContractDraft {
 }
 
 extension Amount {
-  func adding(_ other: Amount) throws(ContractRefusal) -> Amount {
+  func adding(_ other: Amount) throws(ContractError) -> Amount {
     do { return try plus(other) } catch { throw .overflow }
   }
 
-  func taking(_ other: Amount) throws(ContractRefusal) -> Amount {
+  func taking(_ other: Amount) throws(ContractError) -> Amount {
     do { return try minus(other) } catch { throw .insufficient }
   }
 }

@@ -47,7 +47,7 @@ public struct ChainHead: Equatable, Sendable, CodableAsBytes {
     writer.write(nextEpoch)
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     pending = try BlockNumber(from: &reader)
     proven = try BlockNumber(from: &reader)
     verified = try BlockNumber(from: &reader)
@@ -130,7 +130,7 @@ extension StakeRecord {
     }
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     amount = try Amount(from: &reader)
     lastSeen = try Epoch(from: &reader)
     firstEpoch = try reader.read()

@@ -3,7 +3,7 @@ import WitanLedger
 
 /// The calls and tables of the contracts. Their client is an `ApplicationClient<L1>`.
 public struct L1: ReplicatedApplication {
-  public typealias Failure = ContractRefusal
+  public typealias Failure = ContractError
 
   public static let clock = Row<L1Block>("clock", .public)
   public static let head = Row<ChainHead>("head", .public)
@@ -54,7 +54,7 @@ public struct L1: ReplicatedApplication {
     guard let clock = try state[L1.clock], let head = try state[L1.head],
       let seed = try state[L1.seed],
       let committee = try state[L1.committees[head.nextEpoch.previous]]
-    else { throw ContractRefusal.unreadable }
+    else { throw ContractError.unreadable }
     return try L1Status(
       clock: clock, head: head, committee: committee, stake: state[L1.stakes[validator]],
       hasContributed: seed.contributors.contains(validator))
@@ -66,7 +66,7 @@ public struct L1: ReplicatedApplication {
   ) throws {
     var draft = ContractDraft(tx: tx, rules: rules, network: network)
     try body(&draft)
-    guard draft.gain == 0 else { throw ContractRefusal.unbalanced }
+    guard draft.gain == 0 else { throw ContractError.unbalanced }
     tx = draft.tx
   }
 }
@@ -106,7 +106,7 @@ extension L1 {
   }
 }
 
-extension ContractRefusal {
+extension ContractError {
   /// The refusal in the reply to a transaction; nil if it succeeded.
   public init?(reply: [UInt8]) {
     do {
@@ -116,7 +116,7 @@ extension ContractRefusal {
   }
 
   init(_ error: any Error) {
-    switch error as? Aborted {
+    switch error as? AbortError {
     case .malformed, .unexpected: self = .malformed
     case .unwritable, .overBudget: self = .tooLarge
     default: self = error as? Self ?? .unreadable

@@ -5,9 +5,9 @@ extension ContractDraft {
   mutating func propose(
     _ calls: [ContractCall], from sender: PublicKey
   ) throws {
-    guard rules.owners.contains(sender) else { throw ContractRefusal.notOwner }
+    guard rules.owners.contains(sender) else { throw ContractError.notOwner }
     guard !calls.isEmpty, !calls.contains(where: \.isProposal) else {
-      throw ContractRefusal.emptyProposal
+      throw ContractError.emptyProposal
     }
     var registry = try registry()
     let id = registry.proposals
@@ -18,20 +18,20 @@ extension ContractDraft {
   }
 
   mutating func approve(_ id: UInt64, from sender: PublicKey) throws {
-    guard rules.owners.contains(sender) else { throw ContractRefusal.notOwner }
-    guard var proposal = try tx[L1.proposals[id]] else { throw ContractRefusal.noProposal }
-    guard !proposal.isExecuted else { throw ContractRefusal.executedAlready }
-    guard !proposal.approvals.contains(sender) else { throw ContractRefusal.approvedAlready }
+    guard rules.owners.contains(sender) else { throw ContractError.notOwner }
+    guard var proposal = try tx[L1.proposals[id]] else { throw ContractError.noProposal }
+    guard !proposal.isExecuted else { throw ContractError.executedAlready }
+    guard !proposal.approvals.contains(sender) else { throw ContractError.approvedAlready }
     proposal.approvals.append(sender)
     try tx.set(L1.proposals[id], to: proposal)
     try tx.emit(.approved(proposal: id, count: proposal.approvals.count))
   }
 
   mutating func execute(_ id: UInt64, from sender: PublicKey) throws {
-    guard rules.owners.contains(sender) else { throw ContractRefusal.notOwner }
-    guard var proposal = try tx[L1.proposals[id]] else { throw ContractRefusal.noProposal }
-    guard !proposal.isExecuted else { throw ContractRefusal.executedAlready }
-    guard proposal.approvals.count >= rules.approvals else { throw ContractRefusal.tooFewApprovals }
+    guard rules.owners.contains(sender) else { throw ContractError.notOwner }
+    guard var proposal = try tx[L1.proposals[id]] else { throw ContractError.noProposal }
+    guard !proposal.isExecuted else { throw ContractError.executedAlready }
+    guard proposal.approvals.count >= rules.approvals else { throw ContractError.tooFewApprovals }
     proposal.isExecuted = true
     try tx.set(L1.proposals[id], to: proposal)
     for call in proposal.calls { try perform(call, from: RollupRules.governance) }

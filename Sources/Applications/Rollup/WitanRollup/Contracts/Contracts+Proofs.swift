@@ -10,11 +10,11 @@ extension ContractDraft {
   /// block, so that a tiny part can't make those of another sender useless.
   mutating func verify(_ part: ProofPart, from sender: PublicKey) throws {
     var head = try head()
-    guard part.block > head.verified else { throw ContractRefusal.provenAlready }
+    guard part.block > head.verified else { throw ContractError.provenAlready }
     guard part.block <= head.pending, let block = try tx[L1.blocks[part.block]] else {
-      throw ContractRefusal.notPending
+      throw ContractError.notPending
     }
-    guard part.block == head.verified.next else { throw ContractRefusal.badProof }
+    guard part.block == head.verified.next else { throw ContractError.badProof }
     let begun = try part.transactions.lowerBound > 0 ? tx[L1.verifications[sender]] : nil
     var verification = begun ?? BlockVerification(of: block, after: head.stateRoot)
     let payments = PaymentRules(rules: rules, chain: network.chain, scheme: network.scheme)

@@ -6,10 +6,10 @@ extension ContractDraft {
   mutating func stake(
     _ amount: Amount, of key: PublicKey, from sender: PublicKey
   ) throws {
-    guard key == sender else { throw ContractRefusal.notYourKey }
-    guard try tx[L1.stakes[key]] == nil else { throw ContractRefusal.stakedAlready }
-    guard amount >= rules.minimumStake else { throw ContractRefusal.belowMinimum }
-    guard amount <= rules.maximumStake else { throw ContractRefusal.aboveMaximum }
+    guard key == sender else { throw ContractError.notYourKey }
+    guard try tx[L1.stakes[key]] == nil else { throw ContractError.stakedAlready }
+    guard amount >= rules.minimumStake else { throw ContractError.belowMinimum }
+    guard amount <= rules.maximumStake else { throw ContractError.aboveMaximum }
     var account = try account(sender)
     account.balance = try account.balance.taking(amount)
     try write(account, to: L1.accounts[sender])
@@ -24,16 +24,16 @@ extension ContractDraft {
   }
 
   mutating func exitStake(of key: PublicKey, from sender: PublicKey) throws {
-    guard key == sender else { throw ContractRefusal.notYourKey }
-    guard let stake = try tx[L1.stakes[key]] else { throw ContractRefusal.notStaked }
+    guard key == sender else { throw ContractError.notYourKey }
+    guard let stake = try tx[L1.stakes[key]] else { throw ContractError.notStaked }
     try leave(stake, of: key)
   }
 
   mutating func withdraw(_ key: PublicKey, from sender: PublicKey) throws {
-    guard key == sender else { throw ContractRefusal.notYourKey }
-    guard let stake = try tx[L1.stakes[key]] else { throw ContractRefusal.notStaked }
+    guard key == sender else { throw ContractError.notYourKey }
+    guard let stake = try tx[L1.stakes[key]] else { throw ContractError.notStaked }
     guard case .leaving(let due) = stake.state, try epoch() >= due, try !hasUnverifiedBlock(key)
-    else { throw ContractRefusal.graceRunning }
+    else { throw ContractError.graceRunning }
     try write(nil, to: L1.stakes[key])
     try tx.delete(L1.publications[key])
     try tx.delete(L1.lastProposals[key])
@@ -45,15 +45,15 @@ extension ContractDraft {
   }
 
   mutating func addValidator(_ key: PublicKey, from sender: PublicKey) throws {
-    guard sender == RollupRules.governance else { throw ContractRefusal.notGovernance }
-    guard var stake = try tx[L1.stakes[key]] else { throw ContractRefusal.notStaked }
+    guard sender == RollupRules.governance else { throw ContractError.notGovernance }
+    guard var stake = try tx[L1.stakes[key]] else { throw ContractError.notStaked }
     switch stake.state {
-    case .active: throw ContractRefusal.activeAlready
-    case .leaving: throw ContractRefusal.leavingAlready
+    case .active: throw ContractError.activeAlready
+    case .leaving: throw ContractError.leavingAlready
     case .queued: break
     }
     // The stake may have been slashed in the queue.
-    guard stake.amount >= rules.minimumStake else { throw ContractRefusal.belowMinimum }
+    guard stake.amount >= rules.minimumStake else { throw ContractError.belowMinimum }
     var registry = try registry()
     stake.state = .active(index: registry.active)
     // The next epoch's seed may be known already, and the key chosen to win with it.
@@ -67,9 +67,9 @@ extension ContractDraft {
   }
 
   mutating func removeValidator(_ key: PublicKey, from sender: PublicKey) throws {
-    guard sender == RollupRules.governance else { throw ContractRefusal.notGovernance }
+    guard sender == RollupRules.governance else { throw ContractError.notGovernance }
     guard let stake = try tx[L1.stakes[key]], case .active = stake.state else {
-      throw ContractRefusal.notActive
+      throw ContractError.notActive
     }
     try leave(stake, of: key)
   }
@@ -79,7 +79,7 @@ extension ContractDraft {
   mutating func leave(_ stake: StakeRecord, of key: PublicKey) throws {
     var stake = stake
     switch stake.state {
-    case .leaving: throw ContractRefusal.leavingAlready
+    case .leaving: throw ContractError.leavingAlready
     case .queued: break
     case .active(let index): try removeSeat(index)
     }
@@ -96,7 +96,7 @@ extension ContractDraft {
     if index != last {
       guard let moved = try tx[L1.seats[last]],
         var stake = try tx[L1.stakes[moved]]
-      else { throw ContractRefusal.unreadable }
+      else { throw ContractError.unreadable }
       stake.state = .active(index: index)
       try write(stake, to: L1.stakes[moved])
       try tx.set(L1.seats[index], to: moved)
@@ -111,17 +111,17 @@ extension ContractDraft {
     to tip: BlockNumber, _ archive: Digest, in slot: SlotNumber, from sender: PublicKey
   ) throws {
     guard var stake = try tx[L1.stakes[sender]], stake.isActive else {
-      throw ContractRefusal.notActive
+      throw ContractError.notActive
     }
     let epoch = rules.timetable.epoch(of: slot)
     let head = try head()
     guard slot >= stake.attested.upperBound, try slot <= self.slot().next,
       try epoch.next >= self.epoch()
-    else { throw ContractRefusal.slotClosed }
+    else { throw ContractError.slotClosed }
     if (tip, archive) != (head.pending, head.archive) {
       guard let next = try tx[L1.blocks[tip.next]]?.header, next.previous == archive,
         rules.timetable.epoch(of: next.slot).next >= epoch
-      else { throw ContractRefusal.notOnTip }
+      else { throw ContractError.notOnTip }
     }
     stake.attested =
       (slot == stake.attested.upperBound ? stake.attested.lowerBound : slot)..<slot.next
@@ -177,7 +177,7 @@ extension ContractDraft {
     var lottery = Lottery(seed: try nextSeed().value, size: rules.committeeSize)
     for index in 0..<count {
       let key = try validator(at: index)
-      guard let stake = try tx[L1.stakes[key]] else { throw ContractRefusal.unreadable }
+      guard let stake = try tx[L1.stakes[key]] else { throw ContractError.unreadable }
       if stake.lastSeen >= seenSince { lottery.add(rules.tickets(of: stake, in: epoch), of: key) }
     }
     // The best ticket gets the seat of the first slot. If slots began at any other rank, a
@@ -188,7 +188,7 @@ extension ContractDraft {
   }
 
   private func validator(at index: UInt64) throws -> PublicKey {
-    guard let stored = try tx[L1.seats[index]] else { throw ContractRefusal.unreadable }
+    guard let stored = try tx[L1.seats[index]] else { throw ContractError.unreadable }
     return stored
   }
 }

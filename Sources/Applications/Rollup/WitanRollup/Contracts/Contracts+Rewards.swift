@@ -28,7 +28,7 @@ extension ContractDraft {
   mutating func allocateRewards(
     _ amount: Amount, to key: PublicKey, from sender: PublicKey
   ) throws {
-    guard sender == RollupRules.governance else { throw ContractRefusal.notGovernance }
+    guard sender == RollupRules.governance else { throw ContractError.notGovernance }
     var treasury = try treasury()
     treasury.free = try treasury.free.taking(amount)
     if key == RollupRules.rollup { treasury.rewards = try treasury.rewards.adding(amount) }
@@ -40,7 +40,7 @@ extension ContractDraft {
   mutating func pullRewards(to sender: PublicKey) throws {
     var account = try account(sender)
     let amount = account.claimable
-    guard amount > 0 else { throw ContractRefusal.nothingToPull }
+    guard amount > 0 else { throw ContractError.nothingToPull }
     account.claimable = 0
     account.balance = try account.balance.adding(amount)
     try write(account, to: L1.accounts[sender])
@@ -51,9 +51,9 @@ extension ContractDraft {
 /// Slashing, by the slasher's key or by the contracts themselves.
 extension ContractDraft {
   mutating func slash(_ keys: [PublicKey], from sender: PublicKey) throws {
-    guard sender == rules.slasher else { throw ContractRefusal.notSlasher }
-    guard !keys.isEmpty else { throw ContractRefusal.emptyList }
-    guard Set(keys).count == keys.count else { throw ContractRefusal.duplicateKey }
+    guard sender == rules.slasher else { throw ContractError.notSlasher }
+    guard !keys.isEmpty else { throw ContractError.emptyList }
+    guard Set(keys).count == keys.count else { throw ContractError.duplicateKey }
     for key in keys { try slashStake(rules.slashShare, of: key, for: .named) }
   }
 

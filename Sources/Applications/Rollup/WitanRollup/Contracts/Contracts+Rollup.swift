@@ -23,30 +23,30 @@ extension ContractDraft {
   ) throws {
     var head = try head()
     guard header.number == head.pending.next, head.pending != head.pending.next else {
-      throw ContractRefusal.notNextNumber
+      throw ContractError.notNextNumber
     }
-    guard header.slot >= head.nextSlot else { throw ContractRefusal.slotNotAfterTip }
-    guard header.slot < (try slot()) else { throw ContractRefusal.slotNotPast }
-    guard header.previous == head.archive else { throw ContractRefusal.notOnTip }
+    guard header.slot >= head.nextSlot else { throw ContractError.slotNotAfterTip }
+    guard header.slot < (try slot()) else { throw ContractError.slotNotPast }
+    guard header.previous == head.archive else { throw ContractError.notOnTip }
     let epoch = rules.timetable.epoch(of: header.slot)
-    guard let committee = try tx[L1.committees[epoch]] else { throw ContractRefusal.noCommittee }
-    guard sender == committee.proposer(of: header.slot) else { throw ContractRefusal.notProposer }
-    guard archive == header.archive else { throw ContractRefusal.wrongArchive }
+    guard let committee = try tx[L1.committees[epoch]] else { throw ContractError.noCommittee }
+    guard sender == committee.proposer(of: header.slot) else { throw ContractError.notProposer }
+    guard archive == header.archive else { throw ContractError.wrongArchive }
     try check(signatures, on: archive, from: sender, by: committee)
     let published = try tx[L1.publications[sender]]?.digests ?? []
     guard published.contains(SHA256.hash(header.encoded)) else {
-      throw ContractRefusal.headerUnavailable
+      throw ContractError.headerUnavailable
     }
     guard let effects = try tx[L1.data[Pair(sender, header.effects)]] else {
-      throw ContractRefusal.effectsUnavailable
+      throw ContractError.effectsUnavailable
     }
     let charged = UInt64(min(header.transactions, rules.transactionLimit))
     guard header.fees <= rules.transactionFee.times(charged) else {
-      throw ContractRefusal.excessiveFees
+      throw ContractError.excessiveFees
     }
     let spent = try header.valueAfter.adding(header.fees)
     guard header.valueBefore == head.value, spent == header.valueBefore else {
-      throw ContractRefusal.unbalancedBlock
+      throw ContractError.unbalancedBlock
     }
     head.pending = header.number
     head.nextSlot = header.slot.next
@@ -73,9 +73,9 @@ extension ContractDraft {
   ) throws {
     let inOrder = zip(signatures, signatures.dropFirst()).allSatisfy { $0.seat < $1.seat }
     guard inOrder, (signatures.last?.seat ?? 0) < committee.members.count else {
-      throw ContractRefusal.malformedSignatures
+      throw ContractError.malformedSignatures
     }
-    guard signatures.count >= committee.threshold else { throw ContractRefusal.tooFewSignatures }
+    guard signatures.count >= committee.threshold else { throw ContractError.tooFewSignatures }
     let signed = RollupHeader.signedBytes(
       archive: archive, proposer: proposer, chain: network.chain)
     for attestation in signatures {
@@ -83,7 +83,7 @@ extension ContractDraft {
       let isGood = signed.withUnsafeBytes {
         network.scheme.verifies(attestation.signature, of: $0, by: key)
       }
-      guard isGood else { throw ContractRefusal.badSignature }
+      guard isGood else { throw ContractError.badSignature }
     }
   }
 
@@ -93,22 +93,22 @@ extension ContractDraft {
     var head = try head()
     guard last <= head.pending, let block = try tx[L1.blocks[last]],
       block.archive == archive
-    else { throw ContractRefusal.notPending }
-    guard last > head.proven else { throw ContractRefusal.provenAlready }
+    else { throw ContractError.notPending }
+    guard last > head.proven else { throw ContractError.provenAlready }
     let epoch = rules.timetable.epoch(of: block.header.slot)
-    guard epoch < (try self.epoch()) else { throw ContractRefusal.epochRunning }
+    guard epoch < (try self.epoch()) else { throw ContractError.epochRunning }
     let following = try tx[L1.blocks[last.next]]
     if last < head.pending, let following,
       rules.timetable.epoch(of: following.header.slot) == epoch
     {
-      throw ContractRefusal.epochIncomplete
+      throw ContractError.epochIncomplete
     }
-    guard try canProve(sender, epoch) else { throw ContractRefusal.notCoordinator }
-    guard last <= head.verified else { throw ContractRefusal.badProof }
+    guard try canProve(sender, epoch) else { throw ContractError.notCoordinator }
+    guard last <= head.verified else { throw ContractError.badProof }
     var blocks: [PendingBlock] = []
     for number in head.proven.next.rawValue...last.rawValue {
       guard let block = try tx[L1.unproven[BlockNumber(number)]] else {
-        throw ContractRefusal.unreadable
+        throw ContractError.unreadable
       }
       blocks.append(block)
       try tx.delete(L1.unproven[block.header.number])

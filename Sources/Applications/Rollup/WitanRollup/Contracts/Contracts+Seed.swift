@@ -25,15 +25,15 @@ extension ContractDraft {
     _ proof: [UInt8], in epoch: Epoch, from sender: PublicKey
   ) throws {
     guard epoch >= (try self.epoch()) else { return }
-    guard let committee = try tx[L1.committees[epoch]] else { throw ContractRefusal.noCommittee }
+    guard let committee = try tx[L1.committees[epoch]] else { throw ContractError.noCommittee }
     var seed = try nextSeed()
     guard committee.contributors(rules.timetable).contains(sender),
       !seed.contributors.contains(sender)
-    else { throw ContractRefusal.notContributor }
+    else { throw ContractError.notContributor }
     guard
       let output = committee.randomness(provedBy: proof, of: sender, network.scheme),
       let value = Digest(bytes: zip(seed.value.bytes, output.bytes).map { $0 ^ $1 })
-    else { throw ContractRefusal.badContribution }
+    else { throw ContractError.badContribution }
     seed.value = value
     seed.contributors.append(sender)
     try tx.set(L1.seed, to: seed)

@@ -51,9 +51,9 @@ public struct Contracts: Sendable {
   public var root: Digest { (try? state.root) ?? .zero }
 
   /// Creates the initial state. Throws if the rules are invalid or a limit is exceeded.
-  public init(_ rules: RollupRules, genesis: Genesis, network: Network) throws(ContractRefusal) {
+  public init(_ rules: RollupRules, genesis: Genesis, network: Network) throws(ContractError) {
     application = L1(rules: rules, genesis: genesis, network: network)
-    do { state = try Deployment(application).state } catch { throw ContractRefusal(error) }
+    do { state = try Deployment(application).state } catch { throw ContractError(error) }
   }
 
   /// The contracts that a host runs; nil for another application.
@@ -65,19 +65,19 @@ public struct Contracts: Sendable {
 
   mutating func change(
     in block: L1Block, _ body: (inout ContractDraft) throws -> Void
-  ) throws(ContractRefusal) -> [ContractEvent] {
+  ) throws(ContractError) -> [ContractEvent] {
     let application = application
     let height = SequenceNumber(block.height.rawValue)
     do {
       return try application.transact(on: &state, in: height, at: Timestamp(block.time)) {
         try application.run(in: &$0, body)
       }
-    } catch { throw ContractRefusal(error) }
+    } catch { throw ContractError(error) }
   }
 
   /// Starts an L1 block.
   @discardableResult
-  public mutating func begin(_ block: L1Block) throws(ContractRefusal) -> [ContractEvent] {
+  public mutating func begin(_ block: L1Block) throws(ContractError) -> [ContractEvent] {
     try change(in: block) { draft in
       try draft.begin(block)
     }
@@ -86,7 +86,7 @@ public struct Contracts: Sendable {
   /// Executes calls of a sender atomically.
   public mutating func perform(
     _ calls: [ContractCall], from sender: PublicKey
-  ) throws(ContractRefusal) -> [ContractEvent] {
+  ) throws(ContractError) -> [ContractEvent] {
     try change(in: clock) { draft in
       for call in calls { try draft.perform(call, from: sender) }
     }
@@ -95,7 +95,7 @@ public struct Contracts: Sendable {
 
 extension L1 {
   public func start(in tx: inout Transaction) throws {
-    guard rules.fault == nil else { throw ContractRefusal.malformed }
+    guard rules.problem == nil else { throw ContractError.malformed }
     var head = ChainHead()
     var treasury = Treasury()
     var registry = Registry()
@@ -113,7 +113,7 @@ extension L1 {
     }
     guard Set(genesis.validators.map(\.key)).count == genesis.validators.count,
       Set(genesis.balances.map(\.key)).count == genesis.balances.count
-    else { throw ContractRefusal.duplicateKey }
+    else { throw ContractError.duplicateKey }
     try tx.set(L1.clock, to: L1Block(height: 0, time: 0))
     try tx.set(L1.head, to: head)
     try tx.set(L1.treasury, to: treasury)
@@ -123,8 +123,8 @@ extension L1 {
       try tx.update(L1.accounts[key], default: L1Account()) { $0.balance = amount }
     }
     for (index, (key, stake)) in zip(UInt64(0)..., genesis.validators) {
-      guard stake >= rules.minimumStake else { throw ContractRefusal.belowMinimum }
-      guard stake <= rules.maximumStake else { throw ContractRefusal.aboveMaximum }
+      guard stake >= rules.minimumStake else { throw ContractError.belowMinimum }
+      guard stake <= rules.maximumStake else { throw ContractError.aboveMaximum }
       try tx.set(
         L1.stakes[key],
         to: StakeRecord(

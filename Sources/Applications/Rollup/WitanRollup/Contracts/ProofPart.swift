@@ -41,14 +41,14 @@ struct BlockVerification: Codable, Sendable {
   /// Throws if the part proves nothing. A wrong witness can't make a block seem valid, nor invalid.
   mutating func add(
     _ part: ProofPart, of block: PendingBlock, under payments: PaymentRules
-  ) throws(ContractRefusal) -> Result {
+  ) throws(ContractError) -> Result {
     guard archive == block.archive, part.block == block.header.number else { throw .badProof }
     guard let all = payments.transactions(of: block) else { return .invalid }
     guard part.transactions.lowerBound == position, part.transactions.upperBound <= all.count,
       !part.transactions.isEmpty || all.isEmpty,
       let pages = try? StateProof(decoding: part.witness)
     else { throw .badProof }
-    do throws(StateFault) {
+    do throws(StateError) {
       let before = StateMap(root: root, in: pages.source)
       guard let after = try payments.applying(all[part.transactions], to: before) else {
         return .invalid

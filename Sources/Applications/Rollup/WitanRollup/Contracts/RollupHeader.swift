@@ -57,7 +57,7 @@ public struct RollupHeader: Hashable, Sendable, CodableAsBytes {
     writer.write(valueAfter)
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     number = try BlockNumber(from: &reader)
     slot = try SlotNumber(from: &reader)
     previous = try reader.readFixed()

@@ -85,7 +85,7 @@ public struct RollupRules: Equatable, Sendable {
   }
 
   /// The first invalid rule; nil if the rules are valid.
-  public var fault: StaticName? {
+  public var problem: StaticName? {
     if !(1...Committee.limit).contains(committeeSize) { return "a committee has 1 to 1000 members" }
     if timetable.slotsPerEpoch > Self.slotLimit { return "an epoch has at most 10000 slots" }
     if Set(owners).count != owners.count { return "an owner is listed twice" }

@@ -71,7 +71,7 @@ public struct Committee: Hashable, Sendable, CodableAsBytes {
     writer.write(members)
   }
 
-  public init(from reader: inout ByteReader) throws(Malformed) {
+  public init(from reader: inout ByteReader) throws(FormatError) {
     epoch = try Epoch(from: &reader)
     seed = try reader.readFixed()
     members = try reader.readFixedArray("committee members", limit: Self.limit)

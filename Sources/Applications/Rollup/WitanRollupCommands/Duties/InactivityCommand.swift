@@ -72,14 +72,14 @@ package struct InactivityCommand: Sendable {
   /// Checks that a node received blocks; by default, the node that received most.
   static func trustedNode(
     _ number: Int?, among listeners: [NodeID], of file: String
-  ) throws(Diagnostic) -> NodeID {
+  ) throws(WitanError) -> NodeID {
     guard let best = listeners.first else {
-      throw Diagnostic(
+      throw WitanError(
         "it has no received blocks", remedy: "give the events of a network of validators", in: file)
     }
     guard let number else { return best }
     guard listeners.contains(NodeID(number)) else {
-      throw Diagnostic(
+      throw WitanError(
         "--node \(number) never received a block", remedy: "give a node that did, such as \(best)")
     }
     return NodeID(number)
@@ -96,7 +96,7 @@ package struct InactivityCommand: Sendable {
       let real = book.view(back: back, seenBy: nil)
     else {
       let last = book.view(back: 0, seenBy: nil)?.number
-      throw Diagnostic(
+      throw WitanError(
         "--epoch \(epoch) isn't finished",
         remedy: last.map { "give one up to \($0)" } ?? "give a longer log")
     }
@@ -104,11 +104,11 @@ package struct InactivityCommand: Sendable {
   }
 
   /// Refuses options that the selected output would ignore.
-  private func check() throws(Diagnostic) {
+  private func check() throws(WitanError) {
     guard validator != nil || epoch != nil else { return }
     let question = validator == nil ? "epoch" : "validator"
-    func conflict(_ name: String) -> Diagnostic {
-      Diagnostic("--\(name) doesn't go with --\(question)", remedy: "leave one of them out")
+    func conflict(_ name: String) -> WitanError {
+      WitanError("--\(name) doesn't go with --\(question)", remedy: "leave one of them out")
     }
     if window != InactivityWatch.usualWindow { throw conflict("epochs") }
     if validator != nil, node != nil { throw conflict("node") }

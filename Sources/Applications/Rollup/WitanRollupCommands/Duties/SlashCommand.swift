@@ -46,7 +46,7 @@ package struct SlashCommand: Sendable {
     if let slasher, let file = network.key, case let key = try network.secret().publicKey,
       key != slasher
     {
-      throw Diagnostic(
+      throw WitanError(
         "\(file.quotedPath) is the key of 0x\(key.hex)",
         remedy: "give that of --slasher 0x\(slasher.hex)")
     }
@@ -69,7 +69,7 @@ package struct SlashCommand: Sendable {
       if !named.isEmpty,
         try await l1.read(L1.registry)?.active ?? 0 <= before.count(where: { $0?.isActive == true })
       {
-        throw Diagnostic("no validator would be left", remedy: "leave out one that works")
+        throw WitanError("no validator would be left", remedy: "leave out one that works")
       }
       return try await (
         before, named.isEmpty ? nil : l1.submit(.slash(named)).block, stakes(of: addresses, on: l1)
@@ -109,10 +109,10 @@ package struct SlashCommand: Sendable {
     ]
   }
 
-  private static func address(_ text: String) throws(Diagnostic) -> PublicKey {
+  private static func address(_ text: String) throws(WitanError) -> PublicKey {
     let digits = String(text.trimmingPrefix("0x"))
     if let key = try? PublicKey(argument: text) { return key }
-    throw Diagnostic(
+    throw WitanError(
       "\(text.quoted) is not an address",
       remedy: text.hasPrefix("0x") && digits.utf8.count < 8
         ? "that is a validator's number: its log has no keys"
@@ -120,15 +120,15 @@ package struct SlashCommand: Sendable {
   }
 
   /// The encoded contract call.
-  private static func call(slashing addresses: [PublicKey]) throws(Diagnostic) -> [UInt8] {
+  private static func call(slashing addresses: [PublicKey]) throws(WitanError) -> [UInt8] {
     var named: Set<PublicKey> = []
     for address in addresses where !named.insert(address).inserted {
-      throw Diagnostic(
+      throw WitanError(
         "0x\(address.hex) is there twice", remedy: "the contract takes each address once")
     }
     let call = ContractCall.slash(addresses).encoded
     guard Request.footprint(of: [call]) <= Parameters().requestByteLimit else {
-      throw Diagnostic(
+      throw WitanError(
         "\(addresses.count) addresses are too many for one call", remedy: "give fewer")
     }
     return call

@@ -53,7 +53,7 @@ package struct SlashingCommand: Sendable {
       return .success
     }
     guard let file = options.file else {
-      throw Diagnostic("FILE is missing", remedy: "give the events of a run, or --model list")
+      throw WitanError("FILE is missing", remedy: "give the events of a run, or --model list")
     }
     let log = try EventLog(of: file, output)
     let listeners = log.listeners
@@ -83,22 +83,22 @@ package struct SlashingCommand: Sendable {
   }
 
   /// Throws unless the text names a model, with a valid number if it has one.
-  static func check(_ text: String) throws(Diagnostic) {
+  static func check(_ text: String) throws(WitanError) {
     let parts = text.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
     let name = String(parts.first ?? "")
     guard let item = NamedModel.all.first(where: { $0.name == name }) else {
       let guess = Suggestion.remedy(for: name, among: NamedModel.all.map(\.name))
-      throw Diagnostic(
+      throw WitanError(
         "has \(name.quoted), which isn't a model",
         remedy: guess ?? "see witan events slashing --model list")
     }
     guard parts.count == 2 else { return }
     guard let number = item.number else {
-      throw Diagnostic("gives \(name) a number, but it takes none", remedy: "give \(name) alone")
+      throw WitanError("gives \(name) a number, but it takes none", remedy: "give \(name) alone")
     }
     guard let value = Int(parts[1]), number.range.contains(value) else {
       let (least, most) = (number.range.lowerBound, number.range.upperBound)
-      throw Diagnostic(
+      throw WitanError(
         "has \(text.quoted), and \(name) takes a number of \(number.unit)",
         remedy: "give one from \(least) to \(most), like \(name):\(number.usual)")
     }
@@ -112,7 +112,7 @@ extension ValueKind where Value == SlashingCommand.Choice {
     return ValueKind(
       placeholder: "NAME,…",
       candidates: .words(words + [Candidate("list", meaning: "describe all models")]),
-      parse: { (text) throws(Diagnostic) in
+      parse: { (text) throws(WitanError) in
         if text == "list" { return .list }
         let names = text.split(separator: ",", omittingEmptySubsequences: false).map(String.init)
         for name in names { try SlashingCommand.check(name) }

@@ -16,7 +16,7 @@ extension Event {
     case .rewardPaid: words = ["for a pending block", "for a proven block", "fees"]
     case .slashed:
       words = ["named by the slasher", "no contribution to a seed", "an invalid block"]
-    case .callRefused: return ContractRefusal(rawValue: detail)?.description
+    case .callRefused: return ContractError(rawValue: detail)?.description
     default: return nil
     }
     return words.indices.contains(Int(detail)) ? words[Int(detail)] : nil

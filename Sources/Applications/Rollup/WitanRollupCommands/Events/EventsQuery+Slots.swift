@@ -36,7 +36,7 @@ extension EventsQuery {
       if event.slot == slot, EventKinds.stagesOfSlot.contains(event.kind) { steps.append(event) }
     }
     guard let result = results[slot] else {
-      throw Diagnostic("it has no slot \(slot)", remedy: "leave out --slot to list all", in: file)
+      throw WitanError("it has no slot \(slot)", remedy: "leave out --slot to list all", in: file)
     }
     output.record((result.facts + [Fact("events", .array(steps.map(study.events.json)))]).json)
     let location = result.epoch.map { ", in epoch \($0)" } ?? ""

@@ -10,7 +10,7 @@ import WitanText
 extension EventsQuery {
   func printValidator() throws {
     guard let validator = options.node else {
-      throw Diagnostic("view needs a validator", remedy: "give --validator N")
+      throw WitanError("view needs a validator", remedy: "give --validator N")
     }
     let memory = options.limit.map { $0 == 0 ? UInt32.max : UInt32(clamping: $0) }
     let view = try ValidatorView(

@@ -134,24 +134,24 @@ extension FernetScenario {
   }
 
   /// The first invalid setting; nil for a valid scenario.
-  package var flaw: Diagnostic? {
+  package var flaw: WitanError? {
     // Values from Swift code haven't passed the ranges of the settings.
     for setting in Self.settings {
       var copy = self
       let text = setting.write(self) ?? ""
-      do throws(Diagnostic) { try setting.read(text, &copy) } catch {
-        return Diagnostic(
+      do throws(WitanError) { try setting.read(text, &copy) } catch {
+        return WitanError(
           [setting.name], "\(setting.name) \(text) \(error.problem)", remedy: error.remedy)
       }
     }
     for (name, path) in Self.phases where self[keyPath: path].minimum > self[keyPath: path].maximum
     {
-      return Diagnostic(
+      return WitanError(
         ["\(name)-min", "\(name)-max"], "the \(name) phase would expire before its minimum",
         remedy: "give --\(name)-max \(self[keyPath: path].minimum) or more")
     }
     guard sequencerShare < -1e-9 else { return nil }
-    return Diagnostic(
+    return WitanError(
       ["prover-share", "relay-share", "uncle-share"], "the shares add up to more than 1",
       remedy: "give smaller shares")
   }
@@ -161,11 +161,11 @@ extension ValueKind where Value == Double {
   fileprivate static func number(_ range: ClosedRange<Double>, _ placeholder: String) -> ValueKind {
     ValueKind(
       placeholder: placeholder,
-      parse: { (text) throws(Diagnostic) in
+      parse: { (text) throws(WitanError) in
         if let value = Double(decimal: text), range.contains(value) { return value.magnitude }
         let low = range.lowerBound.shortDescription
         let high = Human.number(range.upperBound)
-        throw Diagnostic("is not a number in its range", remedy: "give one from \(low) to \(high)")
+        throw WitanError("is not a number in its range", remedy: "give one from \(low) to \(high)")
       },
       format: { $0.shortDescription })
   }
@@ -179,13 +179,13 @@ extension ValueKind where Value == FernetScenario.Decision {
     ValueKind(
       placeholder: "always|profit|P",
       candidates: .words([Candidate("always"), Candidate("profit")]),
-      parse: { (text) throws(Diagnostic) in
+      parse: { (text) throws(WitanError) in
         if text == "always" { return .always }
         if text == "profit" { return .profit }
         if let chance = try? ValueKind<Double>.probability.parse(text) {
           return .probability(chance)
         }
-        throw Diagnostic(
+        throw WitanError(
           "is not a decision", remedy: "give always, profit, or a probability like 0.9")
       },
       format: { decision in

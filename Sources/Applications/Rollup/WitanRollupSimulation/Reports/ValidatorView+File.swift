@@ -9,7 +9,7 @@ extension ValidatorView {
   /// that matter, however long its history is.
   public init(
     of validator: NodeID, at time: Micros, in path: String, memory: UInt32 = Self.usualMemory
-  ) throws(Diagnostic) {
+  ) throws(WitanError) {
     self.init(of: validator, memory: memory)
     add(contentsOf: try EventTable(path).memories(of: validator, at: time, memory: memory))
   }
@@ -19,7 +19,7 @@ extension EventTable {
   /// The events that determine a validator's view at a time.
   fileprivate func memories(
     of validator: NodeID, at time: Micros, memory: UInt32
-  ) throws(Diagnostic) -> [Event] {
+  ) throws(WitanError) -> [Event] {
     let end = try lastID(at: time)
     var rows: [Row] = []
     // The heads of the chains matter now, and when the validator last came online or went offline.
@@ -44,7 +44,7 @@ extension EventTable {
   /// The last slots as the validator saw them, with the committees of their epochs.
   private func slots(
     upTo end: Int64, of validator: NodeID, memory: UInt32
-  ) throws(Diagnostic) -> [Row] {
+  ) throws(WitanError) -> [Row] {
     guard let slot = try last(EventFilter([.slotStart]), upTo: end)?.event.slot else { return [] }
     let first = slot - min(slot, memory - 1)
     let start = try last(EventFilter([.slotStart], slots: first...first), upTo: end)?.id ?? 1

@@ -76,7 +76,7 @@ extension Replica {
 
   mutating func onSubscription(
     _ subscription: Feed.Subscription, of feed: Sealed<Feed>, into effects: inout Effects
-  ) -> Rejection? {
+  ) -> MessageError? {
     guard let index = findOrAddSubscriber(feed.signer, signingWith: feed.body.key) else {
       return .notMember(feed.signer)
     }
@@ -112,7 +112,7 @@ extension Replica {
 
   mutating func onFollowerFetchState(
     _ query: StateQuery, of feed: Sealed<Feed>, into effects: inout Effects
-  ) -> Rejection? {
+  ) -> MessageError? {
     guard let index = findOrAddSubscriber(feed.signer, signingWith: feed.body.key) else {
       return .notMember(feed.signer)
     }

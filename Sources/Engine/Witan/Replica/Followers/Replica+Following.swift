@@ -91,7 +91,7 @@ extension Replica {
     }
   }
 
-  mutating func onFeed(_ feed: Sealed<Feed>, into effects: inout Effects) -> Rejection? {
+  mutating func onFeed(_ feed: Sealed<Feed>, into effects: inout Effects) -> MessageError? {
     switch feed.body.content {
     case .subscribe(let subscription): return onSubscription(subscription, of: feed, into: &effects)
     case .fetch(let query): return onFollowerFetchState(query, of: feed, into: &effects)
@@ -216,7 +216,7 @@ extension Replica {
       let isBlocked = execution.executed >= lastAcceptableBlock() && execution.unsaved.isEmpty
       guard checkpoints.ownState(at: next.sequence) != nil || isBlocked else { break }
       following.certificates.removeFirst()
-      if verifier.termFault(of: next) == nil { onPeerCheckpointCertificate(next, into: &effects) }
+      if verifier.termError(of: next) == nil { onPeerCheckpointCertificate(next, into: &effects) }
     }
     if let end = lineage.change(to: position.epoch.next)?.certificate,
       checkpoints.ownState(at: end.sequence) != nil

@@ -97,9 +97,9 @@ extension Replica {
 
   // MARK: Receiving a new-view
 
-  mutating func onNewView(_ newView: NewView, into effects: inout Effects) -> Rejection? {
+  mutating func onNewView(_ newView: NewView, into effects: inout Effects) -> MessageError? {
     let statement = newView.statement
-    if let fault = epochError(for: statement.epoch) { return fault }
+    if let rejection = epochError(for: statement.epoch) { return rejection }
     guard statement.view >= view else { return .staleView }
     if statement.view == view, phase == .active || viewChanges.awaited != nil {
       guard let known = phase == .active ? openedBy?.newView : viewChanges.awaited?.newView,
@@ -139,11 +139,11 @@ extension Replica {
   /// and suspected.
   private mutating func enterViewIfValid(
     _ opened: OpenedView, into effects: inout Effects
-  ) -> Rejection? {
-    if let fault = verifier.fault(of: opened.newView, restingOn: opened.viewChanges) {
+  ) -> MessageError? {
+    if let error = verifier.validationError(of: opened.newView, restingOn: opened.viewChanges) {
       waitFor(view: opened.newView.statement.view, into: &effects)
-      abandonView(.broke(fault), into: &effects)
-      return fault
+      abandonView(.broke(error), into: &effects)
+      return error
     }
     for viewChange in opened.viewChanges {
       guard let seat = members.seat(of: viewChange.signer) else { continue }
@@ -212,9 +212,9 @@ extension Replica {
 
   mutating func onFetchViewChanges(
     _ query: Sealed<ViewChangeQuery>, seat: Seat, into effects: inout Effects
-  ) -> Rejection? {
+  ) -> MessageError? {
     let statement = query.statement
-    if let fault = epochError(for: statement.epoch) { return fault }
+    if let rejection = epochError(for: statement.epoch) { return rejection }
     guard allowances.takeTokens(1, by: seat, at: now) else { return .overQuota }
     for name in query.body.wanted {
       guard let viewChange = viewChange(name, for: statement.view) else { continue }

@@ -24,11 +24,11 @@ struct Bank: ReplicatedApplication {
     case held(id: UInt64)
   }
 
-  enum Denied: Codable, Equatable, Error {
+  enum CommandError: Codable, Equatable, Error {
     case notAdministrator, invalidAmount, invalidDuration, noSuchEscrow, againstRule
     case insufficient(balance: UInt64)
   }
-  typealias Failure = Denied
+  typealias Failure = CommandError
 
   /// A payment that has arrived.
   struct Event: Codable, Equatable {
@@ -60,17 +60,19 @@ struct Bank: ReplicatedApplication {
   func apply(_ command: Command, in tx: inout Transaction) throws -> Reply {
     switch command {
     case .mint(let payee, let amount):
-      guard tx.sender == administrator else { throw Denied.notAdministrator }
+      guard tx.sender == administrator else { throw CommandError.notAdministrator }
       // No balance can overflow if the supply doesn't.
       let supply = try tx[Self.supply, default: 0]
-      guard amount > 0, amount <= .max - supply else { throw Denied.invalidAmount }
+      guard amount > 0, amount <= .max - supply else { throw CommandError.invalidAmount }
       try tx.set(Self.supply, to: supply + amount)
       try pay(amount, to: payee, .mint, in: &tx)
     case .transfer(let payee, let amount):
       try withdraw(amount, in: &tx)
       try pay(amount, to: payee, .transfer, in: &tx)
     case .escrow(let payee, let amount, let duration):
-      guard duration >= .seconds(1), duration <= .days(365) else { throw Denied.invalidDuration }
+      guard duration >= .seconds(1), duration <= .days(365) else {
+        throw CommandError.invalidDuration
+      }
       try withdraw(amount, in: &tx)
       let id = try tx.update(Self.lastID, default: 0) { $0 += 1 }
       let escrow = Escrow(payee: payee, amount: amount, expiry: tx.now + duration)
@@ -79,11 +81,11 @@ struct Bank: ReplicatedApplication {
       return .held(id: id)
     case .release(let id):
       guard let escrow = try close(id, in: &tx), tx.now < escrow.expiry else {
-        throw Denied.noSuchEscrow
+        throw CommandError.noSuchEscrow
       }
       try pay(escrow.amount, to: escrow.payee, .release, in: &tx)
     case .permit(let payee, let rule, let example):
-      guard try Mandate(rule: rule).permits(example, in: tx) else { throw Denied.againstRule }
+      guard try Mandate(rule: rule).permits(example, in: tx) else { throw CommandError.againstRule }
       try tx.update(Self.mandates[Pair(tx.sender, payee)], default: Mandate()) { $0.rule = rule }
     case .charge(let payer, let amount): try charge(amount, to: payer, in: &tx)
     case .revoke(let payee): try tx.update(Self.mandates[Pair(tx.sender, payee)]) { $0.rule = nil }
@@ -109,8 +111,8 @@ struct Bank: ReplicatedApplication {
 
   private func withdraw(_ amount: UInt64, in tx: inout Transaction) throws {
     let balance = try tx[Self.balances[tx.sender], default: 0]
-    guard amount > 0 else { throw Denied.invalidAmount }
-    guard amount <= balance else { throw Denied.insufficient(balance: balance) }
+    guard amount > 0 else { throw CommandError.invalidAmount }
+    guard amount <= balance else { throw CommandError.insufficient(balance: balance) }
     try tx.set(Self.balances[tx.sender], to: balance - amount)
   }
 
@@ -173,10 +175,10 @@ extension Bank {
     let today = tx.now.day
     var mandate = try tx[row, default: Mandate()]
     if mandate.day != today { (mandate.day, mandate.spent) = (today, 0) }
-    guard try mandate.permits(amount, in: tx) else { throw Denied.againstRule }
+    guard try mandate.permits(amount, in: tx) else { throw CommandError.againstRule }
     let balance = try tx[Self.balances[payer], default: 0]
     // The payee may not learn the balance.
-    guard amount <= balance else { throw Denied.invalidAmount }
+    guard amount <= balance else { throw CommandError.invalidAmount }
     mandate.spent += amount
     try tx.set(row, to: mandate)
     try tx.set(Self.balances[payer], to: balance - amount)

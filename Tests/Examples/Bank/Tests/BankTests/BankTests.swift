@@ -11,12 +11,12 @@ let (admin, ada, bob) = (TestClient("admin"), TestClient("ada"), TestClient("bob
   var bank = try Sandbox(Bank(administrator: admin.key))
   try bank.submit(.mint(to: ada.key, amount: 10), by: admin)
   #expect(try bank.submit(.escrow(to: bob.key, amount: 7, for: .days(30)), by: ada) == .held(id: 1))
-  #expect(throws: Bank.Denied.insufficient(balance: 3)) {
+  #expect(throws: Bank.CommandError.insufficient(balance: 3)) {
     try bank.submit(.transfer(to: bob.key, amount: 4), by: ada)
   }
   try bank.wait(.days(30))
   #expect(bank[Bank.balances[ada.key]] == 10)
-  #expect(throws: Aborted.forbidden) { try bank.read(Bank.balances[ada.key], as: bob) }
+  #expect(throws: AbortError.forbidden) { try bank.read(Bank.balances[ada.key], as: bob) }
 }
 
 @Test(.cases(20)) func theBankKeepsItsPromises() async throws {

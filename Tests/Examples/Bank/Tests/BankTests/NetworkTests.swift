@@ -14,7 +14,7 @@ import WitanTesting
     let paid = try await client.submit(.transfer(to: bob.key, amount: 5))
     #expect(try await client.read(Bank.balances[ada.key]) == 95)
     #expect(try await client.read(Bank.supply, provedAfter: paid.block) == 100)
-    await #expect(throws: Bank.Denied.insufficient(balance: 95)) {
+    await #expect(throws: Bank.CommandError.insufficient(balance: 95)) {
       try await client.submit(.transfer(to: bob.key, amount: 500))
     }
 
@@ -25,7 +25,7 @@ import WitanTesting
       break
     }
 
-    let refusal = await #expect(throws: ClientFailure.self) {
+    let refusal = await #expect(throws: ClientError.self) {
       try await client.submit(.permit(payee: ada.key, rule: "amount == 1", example: 1))
     }
     #expect(
@@ -34,7 +34,7 @@ import WitanTesting
     )
     try await client.submit(.permit(payee: ada.key, rule: "spent + amount <= 10", example: 1))
     try await client.submit(.charge(payer: ada.key, amount: 7))
-    await #expect(throws: Bank.Denied.againstRule) {
+    await #expect(throws: Bank.CommandError.againstRule) {
       try await client.submit(.charge(payer: ada.key, amount: 4))
     }
 

@@ -22,10 +22,10 @@ struct Registry: ReplicatedApplication {
 
   enum Status: String, OrderedKey { case pending, embargoed, published, revoked }
 
-  enum Denied: String, Codable, Error {
+  enum CommandError: String, Codable, Error {
     case invalid, taken, forbidden, unknown, wrongStatus, twice
   }
-  typealias Failure = Denied
+  typealias Failure = CommandError
 
   enum Event: Codable, Equatable {
     case published(namespace: String, version: String)
@@ -67,35 +67,35 @@ struct Registry: ReplicatedApplication {
   func apply(_ command: Command, in tx: inout Transaction) throws -> Status? {
     switch command {
     case .claim(let name):
-      guard Self.isName(name) else { throw Denied.invalid }
-      guard try tx[Self.namespaces[name]] == nil else { throw Denied.taken }
+      guard Self.isName(name) else { throw CommandError.invalid }
+      guard try tx[Self.namespaces[name]] == nil else { throw CommandError.taken }
       try tx.set(Self.namespaces[name], to: Namespace())
       try tx.set(Self.roles[Pair(name, tx.sender)], to: .owner)
     case .grant(let name, let member, let role):
       // Owners can't change their own roles, so one always stays.
       guard try senderRole(in: name, tx) == .owner, member != tx.sender else {
-        throw Denied.forbidden
+        throw CommandError.forbidden
       }
       try tx.set(Self.roles[Pair(name, member)], to: role)
     case .dismiss(let name, let member):
       guard try senderRole(in: name, tx) == .owner, member != tx.sender else {
-        throw Denied.forbidden
+        throw CommandError.forbidden
       }
-      guard try tx[Self.roles[Pair(name, member)]] != nil else { throw Denied.unknown }
+      guard try tx[Self.roles[Pair(name, member)]] != nil else { throw CommandError.unknown }
       try tx.delete(Self.roles[Pair(name, member)])
     case .setThreshold(let name, let threshold):
-      guard try senderRole(in: name, tx) == .owner else { throw Denied.forbidden }
-      guard (1...16).contains(threshold) else { throw Denied.invalid }
+      guard try senderRole(in: name, tx) == .owner else { throw CommandError.forbidden }
+      guard (1...16).contains(threshold) else { throw CommandError.invalid }
       try tx.update(Self.namespaces[name]) { $0.threshold = threshold }
     case .setPolicy(let name, let rule):
-      guard try senderRole(in: name, tx) == .owner else { throw Denied.forbidden }
+      guard try senderRole(in: name, tx) == .owner else { throw CommandError.forbidden }
       try tx.update(Self.namespaces[name]) { $0.rule = rule }
     case .propose(let name, let version, let digest, let embargo):
-      guard try senderRole(in: name, tx) != nil else { throw Denied.forbidden }
+      guard try senderRole(in: name, tx) != nil else { throw CommandError.forbidden }
       guard Self.isName(version), digest.count == 32, embargo ?? .zero <= .days(90) else {
-        throw Denied.invalid
+        throw CommandError.invalid
       }
-      guard try tx[Self.releases[Pair(name, version)]] == nil else { throw Denied.taken }
+      guard try tx[Self.releases[Pair(name, version)]] == nil else { throw CommandError.taken }
       let release = Release(
         namespace: name, version: version, digest: digest, time: tx.now + (embargo ?? .zero))
       try tx.set(Self.releases[Pair(name, version)], to: release)
@@ -107,10 +107,10 @@ struct Registry: ReplicatedApplication {
   }
 
   private func approve(_ id: Release.ID, in tx: inout Transaction) throws -> Status {
-    guard try senderRole(in: id.first, tx) != nil else { throw Denied.forbidden }
-    guard var release = try tx[Self.releases[id]] else { throw Denied.unknown }
-    guard release.status == .pending else { throw Denied.wrongStatus }
-    guard !release.approvers.contains(tx.sender) else { throw Denied.twice }
+    guard try senderRole(in: id.first, tx) != nil else { throw CommandError.forbidden }
+    guard var release = try tx[Self.releases[id]] else { throw CommandError.unknown }
+    guard release.status == .pending else { throw CommandError.wrongStatus }
+    guard !release.approvers.contains(tx.sender) else { throw CommandError.twice }
     // The approval of a member who was dismissed since no longer counts.
     try release.approvers.removeAll { try tx[Self.roles[Pair(id.first, $0)]] == nil }
     release.approvers.append(tx.sender)
@@ -126,9 +126,9 @@ struct Registry: ReplicatedApplication {
   }
 
   private func revoke(_ id: Release.ID, in tx: inout Transaction) throws -> Status {
-    guard try senderRole(in: id.first, tx) == .owner else { throw Denied.forbidden }
-    guard let release = try tx[Self.releases[id]] else { throw Denied.unknown }
-    guard release.status != .revoked else { throw Denied.wrongStatus }
+    guard try senderRole(in: id.first, tx) == .owner else { throw CommandError.forbidden }
+    guard let release = try tx[Self.releases[id]] else { throw CommandError.unknown }
+    guard release.status != .revoked else { throw CommandError.wrongStatus }
     try tx.update(Self.releases[id]) { $0.status = .revoked }
     if release.status == .published {
       try tx.update(Self.log[id]) { $0.status = .revoked }

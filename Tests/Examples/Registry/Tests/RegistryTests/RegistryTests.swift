@@ -22,7 +22,7 @@ struct RegistryTests {
     let embargoed = Registry.releases[where: \.stage, is: Pair("swift", .embargoed)]
     let published = Registry.log[where: \.digest, is: digest]
     #expect(try registry.read(embargoed, as: ada).count == 1)
-    #expect(throws: Aborted.forbidden) { try registry.read(embargoed, as: bob) }
+    #expect(throws: AbortError.forbidden) { try registry.read(embargoed, as: bob) }
     #expect(registry[published].isEmpty)
     try registry.wait(.days(7))
     #expect(try registry.read(published, as: bob).map(\.value.version) == ["1.0"])

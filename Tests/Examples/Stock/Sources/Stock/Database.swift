@@ -2,7 +2,7 @@ import CSQLite
 
 /// As much of SQLite as this server needs.
 final class Database {
-  struct Failure: Error { let message: String }
+  struct SQLiteError: Error { let message: String }
 
   private var handle: OpaquePointer?
 
@@ -31,6 +31,6 @@ final class Database {
 
   private func check(_ code: Int32) throws {
     guard ![SQLITE_OK, SQLITE_ROW, SQLITE_DONE].contains(code) else { return }
-    throw Failure(message: String(cString: sqlite3_errmsg(handle)))
+    throw SQLiteError(message: String(cString: sqlite3_errmsg(handle)))
   }
 }

@@ -26,7 +26,7 @@ struct Mirror {
           guard let entry = emitted.event else { break }
           try apply([entry])
         }
-      } catch Aborted.eventsLost {
+      } catch AbortError.eventsLost {
         // The node was away for so long that it has fetched a later state. Read its table again.
       }
     }

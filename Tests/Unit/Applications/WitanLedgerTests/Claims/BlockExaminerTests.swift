@@ -23,7 +23,7 @@ struct BlockExaminerTests {
     return SignedClaim(claim, author: authority.signer(1), chain: chain)
   }
 
-  private func fault(_ claims: [SignedClaim]) -> BlockFault? { examiner.screen(claims) }
+  private func fault(_ claims: [SignedClaim]) -> BlockError? { examiner.screen(claims) }
 
   @Test func `faults that don't need the solver are found without it`() throws {
     let coin = Spend(owner: authority.signer(1).publicKey, thing: SHA256.hash([1]))
@@ -53,8 +53,8 @@ struct BlockExaminerTests {
     }
     let claims = try [claim("a"), claim("b")]
     #expect(try examiner.claims(of: block(claims.map(\.encoded)).requests) == claims)
-    let rubbish = examiner.findFormalFault(in: block([claims[0].encoded, [1, 2, 3]]).requests)
-    guard case .claim(1, .malformed)? = rubbish?.fault else {
+    let rubbish = examiner.findFormalError(in: block([claims[0].encoded, [1, 2, 3]]).requests)
+    guard case .claim(1, .malformed)? = rubbish?.error else {
       Issue.record("\(String(describing: rubbish))")
       return
     }
@@ -64,8 +64,8 @@ struct BlockExaminerTests {
     struct Credulous: Adjudicator {
       func rulings(on claims: [Claim]) -> [Ruling] { claims.map { _ in Ruling(.proved) } }
     }
-    #expect(SolverSelfTest.findFault() == nil)
-    #expect(SolverSelfTest.findFault(asking: Credulous())?.contains("a false claim") == true)
-    #expect(SolverSelfTest.findFault(asking: Rulings()) != nil)
+    #expect(SolverSelfTest.findProblem() == nil)
+    #expect(SolverSelfTest.findProblem(asking: Credulous())?.contains("a false claim") == true)
+    #expect(SolverSelfTest.findProblem(asking: Rulings()) != nil)
   }
 }

@@ -39,8 +39,8 @@ struct FalseVoteTests {
       counterexample: claim.map { .init(to: $0, values: []) })
   }
 
-  private func fault(_ vote: FalseVote) -> FalseVote.Fault? {
-    do throws(FalseVote.Fault) {
+  private func fault(_ vote: FalseVote) -> FalseVote.VerificationError? {
+    do throws(FalseVote.VerificationError) {
       _ = try vote.verify(by: verifier, examiner)
       return nil
     } catch { return error }
@@ -119,13 +119,13 @@ struct FalseVoteTests {
     #expect(detector.refuse(refuted, examiner, asking: Judge()).map(\.block?.indexes) == [[2]])
     let coin = Spend(owner: authority.signer(9).publicKey, thing: SHA256.hash([1]))
     let conflicting = try block(of: [[good], [good]], spends: [coin])
-    #expect(examiner.findFormalFault(in: conflicting.requests)?.indexes == [0, 1])
+    #expect(examiner.findFormalError(in: conflicting.requests)?.indexes == [0, 1])
     let rubbish = Request(
       number: 7, expiry: 9, operations: [[1, 2, 3]], signer: authority.signer(9),
       chain: genesis.digest)
     let unreadable = try block(of: [[good], [good]]).requests + [rubbish]
-    #expect(examiner.findFormalFault(in: unreadable)?.indexes == [2])
-    #expect(try examiner.findFormalFault(in: block(of: [[good]]).requests) == nil)
+    #expect(examiner.findFormalError(in: unreadable)?.indexes == [2])
+    #expect(try examiner.findFormalError(in: block(of: [[good]]).requests) == nil)
   }
 
   @Test func `an excerpt can be decoded only if it matches the block's header`() throws {
@@ -143,7 +143,7 @@ struct FalseVoteTests {
       #expect(read.header.digest != whole.digest)
     }
     for end in bytes.indices {
-      #expect(throws: Malformed.self) { try BlockExcerpt(decoding: Array(bytes[..<end])) }
+      #expect(throws: FormatError.self) { try BlockExcerpt(decoding: Array(bytes[..<end])) }
     }
   }
 

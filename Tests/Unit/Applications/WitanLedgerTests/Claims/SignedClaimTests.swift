@@ -36,7 +36,7 @@ struct SignedClaimTests {
     let twice = Claim.Terms(parties: [party.publicKey, party.publicKey])
     for attachment in [[1], Claim.Terms().encoded, twice.encoded] {
       let signed = SignedClaim(try Claim("a", script: [], attachment: attachment), author: author)
-      #expect(throws: Malformed.self) { try SignedClaim(decoding: signed.encoded) }
+      #expect(throws: FormatError.self) { try SignedClaim(decoding: signed.encoded) }
     }
   }
 
@@ -59,7 +59,7 @@ struct SignedClaimTests {
       guard let claim = try? SignedClaim(decoding: other) else { continue }
       #expect(claim.digest != digest)
       #expect(claim.encoded == other)
-      #expect(claim.signatureFault(chain: .zero, scheme: .ed25519) != nil)
+      #expect(claim.signatureError(chain: .zero, scheme: .ed25519) != nil)
     }
   }
 
@@ -68,12 +68,12 @@ struct SignedClaimTests {
     throws
   {
     let signed = try sample()
-    func fault(_ claim: SignedClaim) -> ClaimFault? {
-      claim.signatureFault(chain: .zero, scheme: .ed25519)
+    func fault(_ claim: SignedClaim) -> ClaimError? {
+      claim.signatureError(chain: .zero, scheme: .ed25519)
     }
     #expect(fault(signed) == nil)
     #expect(
-      signed.signatureFault(chain: SHA256.hash([1]), scheme: .ed25519)
+      signed.signatureError(chain: SHA256.hash([1]), scheme: .ed25519)
         == .unsigned(author.publicKey))
     let unsigned = SignedClaim(
       signed.claim, author: author.publicKey, signature: Signature(),

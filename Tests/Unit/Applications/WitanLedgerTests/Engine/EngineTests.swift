@@ -19,7 +19,7 @@ struct EngineTests {
         (query, proved.answer + [0]), (query, proved.answer == [0] ? [1] : [0]),
         (StateKey.account(Bank.key(3)).row.question, proved.answer),
       ] {
-        #expect(throws: Unproved.self) {
+        #expect(throws: MerkleProofError.self) {
           try Deployment.check(
             query: wrongQuery, answer: wrongAnswer, proof: proved.proof, under: state)
         }
@@ -89,7 +89,7 @@ struct EngineTests {
       #expect(try ledger.account(of: Bank.key(1)).balance == .tokens(balance))
     }
     for other in [StateMap(), StateMap(root: SHA256.hash([1]), in: store)] {
-      #expect(throws: LedgerRefusal.unreadable) { try Ledger(state: other) }
+      #expect(throws: LedgerError.unreadable) { try Ledger(state: other) }
     }
   }
 }

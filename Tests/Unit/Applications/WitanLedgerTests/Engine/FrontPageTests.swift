@@ -31,7 +31,7 @@ struct FrontPageTests {
     var account = Account()
     account.balance = .tokens(5)
     #expect(record == .account(account))
-    #expect(throws: StateFault.self) {
+    #expect(throws: StateError.self) {
       try LedgerProof(decoding: proof.encoded).record(under: SHA256.hash([1]))
     }
 
@@ -100,7 +100,7 @@ struct FrontPageTests {
     let forged = Request(
       number: 3, expiry: 100, operations: Array(first.operations), signer: authority.signer(9),
       chain: SHA256.hash([1]))
-    #expect(throws: Rejection.self) { try host.verifier.verify(forged) }
+    #expect(throws: MessageError.self) { try host.verifier.verify(forged) }
     #expect(host.stableCheckpoint?.summary.applicationRoot == host.application.root)
   }
 }

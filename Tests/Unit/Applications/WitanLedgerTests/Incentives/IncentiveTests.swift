@@ -90,7 +90,7 @@ struct IncentiveTests {
     var history = LedgerHistory(
       chain: bank.chain, height: 0, root: bank.genesisRoot, economy: economy)
     try history.append(bank.transitions[0])
-    #expect(throws: TransitionFault.overIssued(.tokens(100), allowed: .tokens(99))) {
+    #expect(throws: TransitionError.overIssued(.tokens(100), allowed: .tokens(99))) {
       try history.append(bank.transitions[1])
     }
   }

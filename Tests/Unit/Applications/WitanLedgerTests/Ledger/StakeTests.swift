@@ -121,7 +121,7 @@ struct StakeTests {
       let bytes = PublicKey(bytes: key.bytes) ?? PublicKey()
       return .init(id: ReplicaID(index), key: bytes, owner: bytes, stake: .tokens(1_000))
     }
-    #expect(throws: LedgerRefusal.malformed) { try Ledger(ledgerGenesis) }
+    #expect(throws: LedgerError.malformed) { try Ledger(ledgerGenesis) }
     ledgerGenesis.seats.removeLast()
     let ledger = try Ledger(ledgerGenesis)
     #expect(try ledger.epochMembers()?.seats.count == 4_096)

@@ -77,6 +77,6 @@ struct TransferTests {
   func tooMuch() {
     var ledgerGenesis = LedgerGenesis()
     ledgerGenesis.balances = [(Bank.key(0), .limit), (Bank.key(1), 1)]
-    #expect(throws: LedgerRefusal.overflow) { try Ledger(ledgerGenesis) }
+    #expect(throws: LedgerError.overflow) { try Ledger(ledgerGenesis) }
   }
 }

@@ -45,8 +45,8 @@ struct TransitionTests {
     let (good, before, bank) = try sample()
     let other = SHA256.hash([1])
     var state = before
-    func refuse(_ transition: StateTransition, _ expected: (TransitionFault) -> Bool) {
-      do throws(TransitionFault) {
+    func refuse(_ transition: StateTransition, _ expected: (TransitionError) -> Bool) {
+      do throws(TransitionError) {
         try state.apply(transition, on: bank.chain)
         Issue.record("the transition was applied")
       } catch { #expect(expected(error), "\(error)") }
@@ -116,8 +116,8 @@ struct TransitionTests {
       return history.root
     }
     #expect(try check(bank.transitions) == bank.ledger.root)
-    #expect(throws: TransitionFault.self) { try check([bank.transitions[0], bank.transitions[2]]) }
-    #expect(throws: TransitionFault.self) { try check(Array(bank.transitions.reversed())) }
+    #expect(throws: TransitionError.self) { try check([bank.transitions[0], bank.transitions[2]]) }
+    #expect(throws: TransitionError.self) { try check(Array(bank.transitions.reversed())) }
     for index in 0..<6 {
       var account = Account()
       account.balance = .tokens(2_000)
@@ -126,7 +126,7 @@ struct TransitionTests {
       let state = states[index]
       var forged: [StateTransition] = Array(bank.transitions[..<index])
       forged.append(try self.forged(state, change, bank).at(SequenceNumber(UInt64(index + 1))))
-      #expect(throws: TransitionFault.self) { try check(forged) }
+      #expect(throws: TransitionError.self) { try check(forged) }
     }
   }
 

@@ -47,7 +47,7 @@ struct ChainTests {
           height: chain.head.height.next, time: rollup.timetable.start(of: SlotNumber(slot)))
         let (proposes, proves) = (draw.chance(0.7), draw.chance(0.5))
         rollup.contracts = chain.contracts
-        try chain.append(block) { (contracts) throws(ContractRefusal) in
+        try chain.append(block) { (contracts) throws(ContractError) in
           try contracts.begin(block)
         }
         rollup.contracts = chain.contracts
@@ -99,7 +99,7 @@ struct ChainTests {
     var chain = chain
     let block = chain.head
     guard chain.reorganise(1) == 1 else { return chain }
-    try chain.append(block) { (next) throws(ContractRefusal) in next = contracts }
+    try chain.append(block) { (next) throws(ContractError) in next = contracts }
     return chain
   }
 
@@ -108,7 +108,7 @@ struct ChainTests {
     for height in 1...10 {
       let block = L1Block(
         height: L1Height(UInt64(height)), time: .seconds(12 * UInt64(height)))
-      try chain.append(block) { (contracts) throws(ContractRefusal) in try contracts.begin(block) }
+      try chain.append(block) { (contracts) throws(ContractError) in try contracts.begin(block) }
     }
     #expect(chain.revocable == 3)
     #expect(chain.reorganise(100) == 3)

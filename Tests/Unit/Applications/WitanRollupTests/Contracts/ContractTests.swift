@@ -88,7 +88,7 @@ struct ContractTests {
         bent[draw.integer(in: 0...bent.count - 1)] ^= UInt8(draw.integer(in: 1...255))
       }
       if draw.chance(0.3) { bent.removeLast(draw.integer(in: 0...bent.count)) }
-      do throws(Malformed) {
+      do throws(FormatError) {
         let other = try ContractCall(decoding: bent)
         #expect(other.encoded == bent)
       } catch {
@@ -99,7 +99,7 @@ struct ContractTests {
 
   @Test func `a proposal can't contain a proposal`() {
     let inner = ContractCall.propose([.pullRewards]).encoded
-    #expect(throws: Malformed.self) {
+    #expect(throws: FormatError.self) {
       try ContractCall(decoding: [1, 1, 0, 0, 0] + inner)
     }
   }
@@ -107,7 +107,7 @@ struct ContractTests {
   @Test func `transactions are atomic`() throws {
     var rollup = try TestRollup()
     let root = rollup.contracts.root
-    #expect(throws: ContractRefusal.nothingToPull) {
+    #expect(throws: ContractError.nothingToPull) {
       try rollup.perform(
         [.stake(TestRollup.user, .tokens(100)), .pullRewards], from: TestRollup.user)
     }
@@ -115,11 +115,11 @@ struct ContractTests {
   }
 
   @Test func `every refusal has its own description and a stable number`() {
-    let sentences = Set(ContractRefusal.allCases.map(\.description))
-    #expect(sentences.count == ContractRefusal.allCases.count)
-    #expect(ContractRefusal.notNextNumber.rawValue == 1)
-    #expect(ContractRefusal.badProof.rawValue == 25)
-    #expect(ContractRefusal.notSlasher.rawValue == 61)
+    let sentences = Set(ContractError.allCases.map(\.description))
+    #expect(sentences.count == ContractError.allCases.count)
+    #expect(ContractError.notNextNumber.rawValue == 1)
+    #expect(ContractError.badProof.rawValue == 25)
+    #expect(ContractError.notSlasher.rawValue == 61)
   }
 
   @Test func `invalid rules are rejected`() throws {
@@ -130,8 +130,8 @@ struct ContractTests {
       { $0.owners = [TestRollup.user, TestRollup.user] },
     ]
     for change in wrong {
-      #expect(throws: ContractRefusal.malformed) { try TestRollup(change) }
+      #expect(throws: ContractError.malformed) { try TestRollup(change) }
     }
-    #expect(throws: ContractRefusal.malformed) { try TestRollup(slotsPerEpoch: 10_001) }
+    #expect(throws: ContractError.malformed) { try TestRollup(slotsPerEpoch: 10_001) }
   }
 }

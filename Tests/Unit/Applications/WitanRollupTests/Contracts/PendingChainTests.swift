@@ -15,7 +15,7 @@ struct PendingChainTests {
   }
 
   private func expect(
-    _ refusal: ContractRefusal, _ rollup: TestRollup, seats: [Int]? = nil,
+    _ refusal: ContractError, _ rollup: TestRollup, seats: [Int]? = nil,
     sourceLocation: SourceLocation = #_sourceLocation, _ change: (inout RollupHeader) -> Void
   ) throws {
     var header = rollup.header(in: 0)
@@ -49,7 +49,7 @@ struct PendingChainTests {
     try rollup.propose(in: 1)
     for slot: SlotNumber in [0, 1, 2, 3] {
       let calls = try rollup.submission(of: rollup.header(in: slot), seats: 0..<5)
-      let refusal: ContractRefusal = slot < 2 ? .slotNotAfterTip : .slotNotPast
+      let refusal: ContractError = slot < 2 ? .slotNotAfterTip : .slotNotPast
       expectRefusal(refusal, rollup, calls, from: try rollup.proposer(of: slot))
     }
   }

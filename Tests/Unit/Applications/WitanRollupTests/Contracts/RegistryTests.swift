@@ -28,7 +28,7 @@ struct RegistryTests {
     var rollup = try TestRollup()
     try rollup.perform([.stake(user, .tokens(100))], from: user)
     try rollup.perform([.slash([user])], from: TestRollup.slasher)
-    #expect(throws: ContractRefusal.belowMinimum) { try rollup.govern([.addValidator(user)]) }
+    #expect(throws: ContractError.belowMinimum) { try rollup.govern([.addValidator(user)]) }
     #expect(rollup.contracts.stake(of: user)?.state == .queued)
   }
 
@@ -100,12 +100,12 @@ struct RegistryTests {
     expectRefusal(.notGovernance, rollup, [.removeValidator(key)], from: key)
     try rollup.govern([.removeValidator(key)])
     #expect(rollup.contracts.stake(of: key)?.state == .leaving(due: 2))
-    #expect(throws: ContractRefusal.notActive) { try rollup.govern([.removeValidator(key)]) }
-    #expect(throws: ContractRefusal.leavingAlready) { try rollup.govern([.addValidator(key)]) }
-    #expect(throws: ContractRefusal.activeAlready) {
+    #expect(throws: ContractError.notActive) { try rollup.govern([.removeValidator(key)]) }
+    #expect(throws: ContractError.leavingAlready) { try rollup.govern([.addValidator(key)]) }
+    #expect(throws: ContractError.activeAlready) {
       try rollup.govern([.addValidator(TestRollup.key(1))])
     }
-    #expect(throws: ContractRefusal.notStaked) { try rollup.govern([.addValidator(user)]) }
+    #expect(throws: ContractError.notStaked) { try rollup.govern([.addValidator(user)]) }
   }
 
   @Test func `the list of validators stays contiguous`() throws {
@@ -176,7 +176,7 @@ struct GovernanceTests {
   @Test func `proposals are executed atomically`() throws {
     var rollup = try TestRollup()
     let before = rollup.contracts.treasury
-    #expect(throws: ContractRefusal.insufficient) {
+    #expect(throws: ContractError.insufficient) {
       try rollup.govern([
         .allocateRewards(TestRollup.user, .tokens(500)), .allocateRewards(TestRollup.user, 1),
       ])

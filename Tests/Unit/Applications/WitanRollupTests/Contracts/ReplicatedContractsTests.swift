@@ -24,7 +24,7 @@ struct ReplicatedContractsTests {
     var contracts = try TestRollup().contracts
     let header = header(3, at: .seconds(50))
     let wish = request([.stake(TestRollup.user, .tokens(100))], by: TestRollup.signer(500))
-    #expect(ContractRefusal(reply: contracts.execute([wish], in: header)) == nil)
+    #expect(ContractError(reply: contracts.execute([wish], in: header)) == nil)
     #expect(contracts.clock == L1Block(height: 3, time: .seconds(50)))
     #expect(contracts.currentSlot == 4)
     #expect(contracts.stake(of: TestRollup.user)?.state == .queued)
@@ -52,20 +52,20 @@ struct ReplicatedContractsTests {
     var contracts = try TestRollup().contracts
     contracts.execute([], in: header(1, at: 5))
     let root = contracts.root
-    let wishes: [(Request, ContractRefusal)] = [
+    let wishes: [(Request, ContractError)] = [
       (request([.stake(TestRollup.user, .tokens(100))], by: TestRollup.signer(1)), .notYourKey),
       (request([.slash([TestRollup.key(0)])], by: TestRollup.signer(1)), .notSlasher),
       (request([.pullRewards], by: TestRollup.signer(1)), .nothingToPull),
     ]
     for (wish, refusal) in wishes {
-      #expect(ContractRefusal(reply: contracts.execute([wish], in: header(1, at: 5))) == refusal)
+      #expect(ContractError(reply: contracts.execute([wish], in: header(1, at: 5))) == refusal)
       #expect(contracts.root == root)
     }
     let nonsense = Request(
       number: 1, expiry: 9, operations: [[99, 1]], signer: TestRollup.signer(1), chain: .zero)
     #expect(
-      ContractRefusal(reply: contracts.execute([nonsense], in: header(1, at: 5)))
-        == ContractRefusal.malformed)
+      ContractError(reply: contracts.execute([nonsense], in: header(1, at: 5)))
+        == ContractError.malformed)
     #expect(contracts.root == root)
   }
 

@@ -63,7 +63,7 @@ struct RollupIncentiveTests {
       for move in try draw("moves", .arrays(of: .elements(of: Move.allCases), count: 1...6)) {
         do {
           try Self.play(move, as: own[draw.integer(in: 0...3)], on: &rollup)
-        } catch is ContractRefusal {}
+        } catch is ContractError {}
       }
       try expect(try influence().seats <= honest.seats && influence().slots <= honest.slots)
       try expect(rollup.contracts.account(TestRollup.user).claimable == 0)

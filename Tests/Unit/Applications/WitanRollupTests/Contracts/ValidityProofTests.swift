@@ -62,7 +62,7 @@ struct ValidityProofTests {
     try contracts.perform(parts.map(ContractCall.verify), from: TestRollup.key(sender))
   }
 
-  private func refusal(of call: ContractCall) -> ContractRefusal? {
+  private func refusal(of call: ContractCall) -> ContractError? {
     var copy = contracts
     do { _ = try copy.perform([call], from: proposer) } catch { return error }
     return nil
@@ -136,14 +136,14 @@ struct ValidityProofTests {
     let parts = try publish() + publish(0)
     try publish()
     var prover = Prover(chain)
-    #expect(throws: Prover.Refusal.notStarted) { try prover.handle(.finalizeEpoch(0)) }
+    #expect(throws: Prover.OrderError.notStarted) { try prover.handle(.finalizeEpoch(0)) }
     for call in [.startEpoch(0)] + chain.unproven.prefix(2).map({ Prover.Call.addTx(0, $0) }) {
       _ = try prover.handle(call)
     }
     while prover.work() {}
     #expect(try prover.handle(.finalizeEpoch(0)) == parts)
     let first = chain.unproven[0]
-    #expect(throws: Prover.Refusal.notNextBlock) { try prover.handle(.addTx(0, first)) }
+    #expect(throws: Prover.OrderError.notNextBlock) { try prover.handle(.addTx(0, first)) }
   }
 
   @Test mutating func `D20 the coordinator asks once for the proof of each block`() throws {

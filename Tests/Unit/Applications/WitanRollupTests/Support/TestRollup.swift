@@ -202,7 +202,7 @@ struct TestRollup {
 
 /// Checks that calls are refused for this reason and change nothing.
 func expectRefusal(
-  _ refusal: ContractRefusal, _ rollup: TestRollup, _ calls: [ContractCall], from sender: PublicKey,
+  _ refusal: ContractError, _ rollup: TestRollup, _ calls: [ContractCall], from sender: PublicKey,
   sourceLocation: SourceLocation = #_sourceLocation
 ) {
   var contracts = rollup.contracts

@@ -84,7 +84,7 @@ struct ClaimTests {
 
   @Test func `an invalid header is rejected with the reason`() throws {
     func fault(_ header: String) -> String? {
-      do throws(ClaimFile.Fault) {
+      do throws(ClaimFile.ReadingError) {
         _ = try ClaimFile(Array("(set-info :witan-\(header))\n(assert false)".utf8), title: "t")
         return nil
       } catch { return error.description }

@@ -40,7 +40,7 @@ struct RulingTests {
       #expect(try Ruling(decoding: ruling.encoded) == ruling)
       #expect((ruling.difficulty == 104) == ruling.isProved)
     }
-    #expect(throws: Malformed.self) { try Ruling(decoding: [99]) }
+    #expect(throws: FormatError.self) { try Ruling(decoding: [99]) }
     let long = Ruling(.refuted(String(repeating: "é", count: 5_000)))
     #expect(try Ruling(decoding: long.encoded).outcome.word == "refuted")
   }

@@ -3,8 +3,8 @@ import Testing
 @testable import WitanProofs
 
 struct ScriptTests {
-  private func refusal(_ text: String) -> ScriptRefusal? {
-    do throws(ScriptRefusal) {
+  private func refusal(_ text: String) -> ScriptError? {
+    do throws(ScriptError) {
       _ = try Script(text)
       return nil
     } catch { return error }
@@ -206,8 +206,8 @@ struct ScriptTests {
 
   @Test func `invalid UTF-8 is reported with its position`() {
     let bytes = Array("(assert true)\n; ".utf8) + [0xC3, 0x28] + Array("\n".utf8)
-    #expect(throws: ScriptRefusal(.invalidUTF8, at: 16, in: bytes)) { try Script(bytes) }
-    #expect(ScriptRefusal(.invalidUTF8, at: 16, in: bytes).line == 2)
+    #expect(throws: ScriptError(.invalidUTF8, at: 16, in: bytes)) { try Script(bytes) }
+    #expect(ScriptError(.invalidUTF8, at: 16, in: bytes).line == 2)
   }
 
   @Test func `every limit is exact`() {
@@ -232,7 +232,7 @@ struct ScriptTests {
     #expect(refusal(asserts) == nil)
     #expect(refusal(asserts + "(exit)")?.reason == .tooMany(.commands, limit: 8192))
     let long = [UInt8](repeating: 0x20, count: ScriptBounds.bytes + 1)
-    #expect(throws: ScriptRefusal(.tooLong(long.count), at: 0, in: [])) { try Script(long) }
+    #expect(throws: ScriptError(.tooLong(long.count), at: 0, in: [])) { try Script(long) }
     let words = "(assert (and" + String(repeating: " true", count: ScriptBounds.tokens) + "))"
     #expect(refusal(words)?.reason == .tooLong(words.utf8.count))
     let short = "(assert (and" + String(repeating: "()", count: ScriptBounds.tokens) + "))"

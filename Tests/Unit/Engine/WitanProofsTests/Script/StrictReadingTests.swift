@@ -17,11 +17,11 @@ struct StrictReadingTests {
         "(assert false)(check-sat)(check-sat)(set-option :rewriter.hi_div0 false)",
         .option(":rewriter.hi_div0")
       ),
-    ] as [(String, ScriptRefusal.Reason)])
+    ] as [(String, ScriptError.Reason)])
   func `F107 what isn't understood is refused, wherever it stands`(
-    _ text: String, _ reason: ScriptRefusal.Reason
+    _ text: String, _ reason: ScriptError.Reason
   ) {
-    let refusal = #expect(throws: ScriptRefusal.self) {
+    let refusal = #expect(throws: ScriptError.self) {
       try ScriptSplitter.scripts(in: Array(text.utf8))
     }
     #expect(refusal?.reason == reason)

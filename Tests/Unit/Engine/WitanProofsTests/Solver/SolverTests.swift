@@ -45,12 +45,12 @@ struct SolverTests {
 
   @Test func `a sort error spoils only its own context`() throws {
     let solver = try Solver(in: SolverContext())
-    #expect(throws: SolverFault.self) { try solver.add(x && y) }
+    #expect(throws: SolverError.self) { try solver.add(x && y) }
 
     let other = try Solver(in: SolverContext())
     try other.add(x > x)
     #expect(try other.check() == .unsat)
-    #expect(throws: SolverFault.self) { _ = try other.model() }
+    #expect(throws: SolverError.self) { _ = try other.model() }
   }
 
   @Test func `a model retains its context`() throws {

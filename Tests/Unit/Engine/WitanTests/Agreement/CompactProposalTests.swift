@@ -88,7 +88,7 @@ struct CompactProposalTests {
   {
     let cluster = try cluster()
     let compact = CompactBlock(cluster.blocks(1...1)[0], including: [cluster.request(2)])
-    #expect(throws: Malformed.self) { try CompactBlock(decoding: compact.encoded) }
+    #expect(throws: FormatError.self) { try CompactBlock(decoding: compact.encoded) }
   }
 
   @Test func `an answer that the client has overtaken isn't checked`() throws {

@@ -180,14 +180,14 @@ struct BudgetTests {
 
   @Test func `after an abort, each access throws again`() throws {
     var state = StateMap()
-    let abort = Aborted.unwritable(table: "shelves")
-    var errors: [Aborted?] = []
+    let abort = AbortError.unwritable(table: "shelves")
+    var errors: [AbortError?] = []
     #expect(throws: abort) {
       try Warehouse().transact(on: &state) { tx in
         try? tx.set(Warehouse.shelves[0], to: Array(repeating: 0, count: 70_000))
         for step in [Warehouse.Step.read(0), .delete(0), .list(from: 0, limit: 0), .later([])] {
           do { _ = try Warehouse().apply([step], in: &tx) } catch {
-            errors.append(error as? Aborted)
+            errors.append(error as? AbortError)
           }
         }
       }

@@ -6,7 +6,9 @@ import WitanSimulation
 
 /// Certified reads from correct replicas and from a faulty one.
 struct CertifiedReadTests {
-  private let fault: @Sendable (Unproved) -> LightClient.Fault = { .unproved($0) }
+  private let fault: @Sendable (MerkleProofError) -> LightClient.VerificationError = {
+    .unproved($0)
+  }
 
   /// Replicas with certified states at 4 and 8. Key 1 has the sequence of its last change, and key
   /// 2 has 2.
@@ -62,9 +64,9 @@ struct CertifiedReadTests {
     let proof = try #require(other.body.certification)
     let own = try #require(right.body.certification)
     let client = LightClient(genesis: cluster.genesis, timeOfDay: 0, scheme: cluster.scheme)
-    func refusal(_ answer: Answer) -> LightClient.Fault? {
+    func refusal(_ answer: Answer) -> LightClient.VerificationError? {
       var client = client
-      do throws(LightClient.Fault) {
+      do throws(LightClient.VerificationError) {
         _ = try client.verify(answer, to: first)
         return nil
       } catch {
@@ -72,7 +74,9 @@ struct CertifiedReadTests {
         return error
       }
     }
-    func refusal(_ outcome: Outcome, _ proof: AnswerBody.Certification?) -> LightClient.Fault? {
+    func refusal(_ outcome: Outcome, _ proof: AnswerBody.Certification?) -> LightClient
+      .VerificationError?
+    {
       refusal(cluster.answer(to: first, outcome, at: 8, by: 3, certification: proof))
     }
     let absent = Outcome.result(storeAnswer(1, nil))
@@ -90,7 +94,7 @@ struct CertifiedReadTests {
     for (outcome, certification, reason) in [
       (.refused(.unprovable), own, .invalid("proof of a refusal")),
       (.result([]), empty, .invalid("proof of an answer")),
-    ] as [(Outcome, AnswerBody.Certification, Malformed)] {
+    ] as [(Outcome, AnswerBody.Certification, FormatError)] {
       let answer = cluster.answer(to: first, outcome, at: 8, by: 3, certification: certification)
       #expect(throws: reason) { try Answer(decoding: answer.encoded) }
     }
@@ -121,7 +125,7 @@ struct CertifiedReadTests {
       try read(cluster.answer(to: query, four, at: 4, by: 3, certification: old), query)
         == storeAnswer(1, [4]),
       "the state is recent enough")
-    #expect(throws: LightClient.Fault.tooOld(certified: 4, asked: 5)) {
+    #expect(throws: LightClient.VerificationError.tooOld(certified: 4, asked: 5)) {
       try read(cluster.answer(to: late, four, at: 4, by: 3, certification: old), late)
     }
     // A new certificate doesn't make an old proof valid.
@@ -129,7 +133,7 @@ struct CertifiedReadTests {
     #expect(throws: fault(.incomplete)) {
       try read(cluster.answer(to: late, four, at: 8, by: 3, certification: mixed), late)
     }
-    #expect(throws: LightClient.Fault.self) {
+    #expect(throws: LightClient.VerificationError.self) {
       try read(cluster.answer(to: late, four, at: 8, by: 3, certification: old), late)
     }
   }
@@ -234,7 +238,7 @@ struct CertifiedReadTests {
     let (query, answer) = try ask(&cluster, 1, since: 5)
     #expect(answer.body.outcome == .refused(.notYetCertified))
     var client = LightClient(genesis: cluster.genesis, timeOfDay: 0, scheme: cluster.scheme)
-    #expect(throws: LightClient.Fault.refused(.notYetCertified)) {
+    #expect(throws: LightClient.VerificationError.refused(.notYetCertified)) {
       try client.verify(answer, to: query)
     }
     #expect(client.epoch == 1)

@@ -182,11 +182,13 @@ struct DeploymentTests {
     var notes = try Deployment(Forgetful())
     for id in [1, 3, 5] as [UInt64] { try notes.run([.init(id: id), .init(id: id + 1)]) }
     let cursors = (0...7).map { EventCursor(number: $0, block: 1) }
-    #expect(throws: Aborted.eventsLost(oldest: cursors[2])) { try notes.events(after: cursors[1]) }
+    #expect(throws: AbortError.eventsLost(oldest: cursors[2])) {
+      try notes.events(after: cursors[1])
+    }
     for index in 2...6 {
       #expect(try notes.events(after: cursors[index]) == Array((1...6).dropFirst(index)))
     }
-    #expect(throws: Aborted.unknownCursor) { try notes.events(after: cursors[7]) }
+    #expect(throws: AbortError.unknownCursor) { try notes.events(after: cursors[7]) }
   }
 
   @Test func `no proof shows a private row, and no range leaves its table`() {

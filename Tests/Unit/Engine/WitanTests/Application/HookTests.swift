@@ -55,7 +55,7 @@ struct HookTests {
   }
 
   @Test func `a revision without the hooks of its former is refused with their names`() {
-    let error = #expect(throws: Deployment.InvalidRevision.self) {
+    let error = #expect(throws: Deployment.RevisionError.self) {
       try Deployment(Bare(former: Full(former: NoApplication())), state: StateMap())
     }
     let names = """

@@ -198,7 +198,7 @@ struct IndexTests {
       (first, Stock.parts[by: \.weight]), (second, FirstStock.parts[by: \.weight]),
     ]
     for (stock, rows) in cases {
-      #expect(throws: Aborted.noIndex(table: "parts")) { try stock.fetch(rows) }
+      #expect(throws: AbortError.noIndex(table: "parts")) { try stock.fetch(rows) }
     }
   }
 
@@ -210,7 +210,7 @@ struct IndexTests {
       Stock.parts[by: \.shelf, from: "a"], Stock.parts[where: \.shelf, is: "ab"],
       Stock.parts[by: \.weight],
     ] {
-      #expect(throws: Aborted.forbidden) { try stock.fetch(rows, as: guest) }
+      #expect(throws: AbortError.forbidden) { try stock.fetch(rows, as: guest) }
     }
   }
 
@@ -225,8 +225,8 @@ struct IndexTests {
       static let table: any AnyTable = FirstStock.parts.indexed(by: \.weight, "shelf")
     }
     enum OtherKey: TableChange { static let table: any AnyTable = Table<UInt64, Part>("parts") }
-    #expect(throws: Deployment.InvalidRevision.self) { try Deployment(ChangedStock<OtherField>()) }
-    #expect(throws: Deployment.InvalidRevision.self) { try Deployment(ChangedStock<OtherKey>()) }
+    #expect(throws: Deployment.RevisionError.self) { try Deployment(ChangedStock<OtherField>()) }
+    #expect(throws: Deployment.RevisionError.self) { try Deployment(ChangedStock<OtherKey>()) }
   }
 
   @Test(arguments: [false, true])

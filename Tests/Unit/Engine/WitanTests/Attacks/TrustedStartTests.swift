@@ -64,7 +64,7 @@ struct TrustedStartTests {
       .newView, NewViewBody(viewChanges: changes.map(\.signed), proposals: []), epoch: 1, view: 1,
       at: 12, by: cluster[1].members.leader(of: 1).index)
     #expect(
-      cluster[3].verifier.fault(of: newView, restingOn: changes)
+      cluster[3].verifier.validationError(of: newView, restingOn: changes)
         == .badNewView("the beginning of the epoch"))
   }
 
@@ -75,7 +75,7 @@ struct TrustedStartTests {
       CheckpointCertificate(summary: trusted.certificate.summary, epoch: 1, signatures: junk),
       members: trusted.members)
     cluster.crash(3)
-    #expect(throws: CertificateFault.self) { try cluster.restart(3, from: damaged) }
+    #expect(throws: CertificateError.self) { try cluster.restart(3, from: damaged) }
   }
 
   @Test("After a start from the end of an epoch, a newcomer gets the state from former members")
@@ -112,7 +112,7 @@ struct TrustedStartTests {
       try light.verify(receipt)
     }
     try verify(from: nil)
-    #expect(throws: LightClient.Fault.forgotten(0)) { try verify(from: trusted) }
+    #expect(throws: LightClient.VerificationError.forgotten(0)) { try verify(from: trusted) }
   }
 
   // Red if the journal doesn't contain the checkpoint: r3 would hide its lock, and be convicted.

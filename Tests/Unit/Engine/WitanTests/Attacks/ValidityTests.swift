@@ -24,7 +24,7 @@ struct ValidityTests {
     let second = blocks[1].digest
     if expires {
       cluster.verdict = { _, block in
-        block.digest == second ? .invalid(InvalidBlock("its client has no deposit")) : .valid
+        block.digest == second ? .invalid(InvalidBlockError("its client has no deposit")) : .valid
       }
     }
     try cluster.submit(cluster.request(1, by: 1))

@@ -13,12 +13,12 @@ struct CertificateTests {
     header = network.block().header
   }
 
-  private func fault(of certificate: CommitCertificate) -> CertificateFault? {
-    network.verifier.fault(of: certificate)
+  private func fault(of certificate: CommitCertificate) -> CertificateError? {
+    network.verifier.validationError(of: certificate)
   }
 
-  private func fault(of lock: Lock) -> CertificateFault? {
-    lock.fault(members: network.members, chain: network.chain, scheme: network.scheme)
+  private func fault(of lock: Lock) -> CertificateError? {
+    lock.validationError(members: network.members, chain: network.chain, scheme: network.scheme)
   }
 
   /// A copy of a certificate with some fields changed.
@@ -39,7 +39,7 @@ struct CertificateTests {
     for subset in 0..<16 {
       let ids = network.ids.filter { subset >> Int($0.rawValue) & 1 == 1 }
       let fault = fault(of: network.committed(header, by: ids))
-      let expected: CertificateFault? =
+      let expected: CertificateError? =
         ids.count >= 3 ? nil : .noQuorum(VotingPower(UInt64(ids.count)), needed: 3)
       #expect(fault == expected)
     }
@@ -49,9 +49,9 @@ struct CertificateTests {
   func weights() throws {
     let network = try Network(powers: [10, 1, 1, 1])
     let header = network.block().header
-    #expect(network.verifier.fault(of: network.committed(header, by: [0])) == nil)
+    #expect(network.verifier.validationError(of: network.committed(header, by: [0])) == nil)
     #expect(
-      network.verifier.fault(of: network.committed(header, by: [1, 2, 3]))
+      network.verifier.validationError(of: network.committed(header, by: [1, 2, 3]))
         == .noQuorum(3, needed: 9))
   }
 
@@ -138,7 +138,7 @@ struct CertificateTests {
   @Test("The proposal must be the leader's, for that view and block (F18)")
   func proposals() {
     let right = network.prepared(header)
-    func fault(_ proposal: Signature, view: View = 0) -> CertificateFault? {
+    func fault(_ proposal: Signature, view: View = 0) -> CertificateError? {
       self.fault(
         of: .prepared(
           PreparedCertificate(
@@ -160,7 +160,8 @@ struct CertificateTests {
     let network = try Network(1)
     let lock = network.lock(network.block())
     #expect(
-      lock.fault(members: network.members, chain: network.chain, scheme: network.scheme) == nil)
+      lock.validationError(members: network.members, chain: network.chain, scheme: network.scheme)
+        == nil)
   }
 
   @Test("A committed lock must match its block")
@@ -180,15 +181,16 @@ struct CertificateTests {
   func checkpoints() {
     let summary = network.summary(after: header)
     let verifier = network.verifier
-    #expect(verifier.fault(of: network.certificate(summary)) == nil)
+    #expect(verifier.validationError(of: network.certificate(summary)) == nil)
     #expect(
-      verifier.fault(of: network.certificate(summary, by: [2, 3])) == .noQuorum(2, needed: 3))
+      verifier.validationError(of: network.certificate(summary, by: [2, 3]))
+        == .noQuorum(2, needed: 3))
     let other = network.summary(after: network.block(2).header)
     let swapped = CheckpointCertificate(
       summary: other, epoch: 0, signatures: network.certificate(summary).signatures)
-    #expect(verifier.fault(of: swapped) == .badSignature(0))
+    #expect(verifier.validationError(of: swapped) == .badSignature(0))
     #expect(
-      verifier.fault(of: network.certificate(summary, epoch: 1))
+      verifier.validationError(of: network.certificate(summary, epoch: 1))
         == .unknownEpoch(1))
   }
 
@@ -197,7 +199,7 @@ struct CertificateTests {
     let other = try Network(5).members
     let summary = network.summary(after: header, members: other)
     #expect(
-      network.verifier.fault(of: network.certificate(summary))
+      network.verifier.validationError(of: network.certificate(summary))
         == .mismatch("the members' digest"))
     let right = network.summary(after: header)
     for epoch in [2, 3, Epoch(.max)] {
@@ -206,8 +208,8 @@ struct CertificateTests {
         systemRoot: .zero, epoch: epoch,
         members: right.members)
       let certificate = network.certificate(summary)
-      #expect(network.verifier.fault(of: certificate) == .mismatch("the next epoch"))
-      #expect(throws: Malformed.invalid("checkpoint's epoch")) {
+      #expect(network.verifier.validationError(of: certificate) == .mismatch("the next epoch"))
+      #expect(throws: FormatError.invalid("checkpoint's epoch")) {
         try CheckpointCertificate(decoding: certificate.encoded)
       }
     }
@@ -218,17 +220,17 @@ struct CertificateTests {
     let next = try Network(5).members
     let verifier = network.verifier
     let change = network.change(to: next)
-    #expect(verifier.fault(of: change) == nil)
+    #expect(verifier.validationError(of: change) == nil)
     let other = EpochChange(certificate: change.certificate, members: network.members)
-    #expect(verifier.fault(of: other) == .mismatch("the next members"))
-    #expect(throws: Malformed.invalid("epoch change")) {
+    #expect(verifier.validationError(of: other) == .mismatch("the next members"))
+    #expect(throws: FormatError.invalid("epoch change")) {
       try EpochChange(decoding: other.encoded)
     }
     let within = EpochChange(
       certificate: network.certificate(network.summary(after: header)), members: network.members)
-    #expect(verifier.fault(of: within) == .mismatch("the next members"))
+    #expect(verifier.validationError(of: within) == .mismatch("the next members"))
     #expect(
-      verifier.fault(of: network.change(from: 1, members: next, to: network.members))
+      verifier.validationError(of: network.change(from: 1, members: next, to: network.members))
         == .unknownEpoch(1))
   }
 
@@ -247,13 +249,13 @@ struct SignatureSetTests {
 
   @Test("Non-canonical and oversized seat sets are refused")
   func words() {
-    #expect(throws: Malformed.notCanonical("set of seats")) {
+    #expect(throws: FormatError.notCanonical("set of seats")) {
       try SignatureSet(decoding: [1, 0] + Array(repeating: 0, count: 8))
     }
-    #expect(throws: Malformed.tooLong("words of a set of seats", count: 65, limit: 64)) {
+    #expect(throws: FormatError.tooLong("words of a set of seats", count: 65, limit: 64)) {
       try SignatureSet(decoding: [65, 0] + Array(repeating: 0xff, count: 65 * 8))
     }
-    #expect(throws: Malformed.truncated) {
+    #expect(throws: FormatError.truncated) {
       try SignatureSet(decoding: [1, 0] + Array(repeating: 0xff, count: 8))
     }
   }

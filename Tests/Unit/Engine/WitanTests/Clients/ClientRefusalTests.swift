@@ -76,12 +76,12 @@ struct ClientRefusalTests {
   @Test(
     "A request ends when enough replicas refuse it",
     arguments: [
-      (Refusal.stale, 2, ClientFailure.superseded),
+      (Refusal.stale, 2, ClientError.superseded),
       (.declined, 3, .declined(reason: "")),
       (.forbidden, 3, .forbidden),
       (.resultTooLong, 3, .resultTooLong(at: 102)),
     ])
-  func refusals(refusal: Refusal, needed: Int, failure: ClientFailure) throws {
+  func refusals(refusal: Refusal, needed: Int, failure: ClientError) throws {
     var client = try ClientHarness.submitting(after: 100)
     let request = client.request
     for id in client.network.ids.prefix(needed) {
@@ -119,7 +119,7 @@ struct ClientRefusalTests {
     var client = try ClientHarness()
     let large = [UInt8](repeating: 1, count: Bounds.blockBytes + 1)
     for (operations, objection) in [
-      ([], ClientFailure.Objection.empty), ([[]], .empty), ([[1], []], .empty),
+      ([], ClientError.Objection.empty), ([[]], .empty), ([[1], []], .empty),
       ([large], .tooLarge), (Array(repeating: [1], count: 4_097), .tooLarge),
     ] {
       client.handle(.submit(tag: 1, operations: operations))

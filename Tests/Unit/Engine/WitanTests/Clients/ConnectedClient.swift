@@ -5,7 +5,7 @@ import WitanSimulation
 struct ConnectedClient {
   var cluster: ManualCluster
   var engine: ClientEngine
-  private(set) var completions: [UInt64: [Result<CallOutcome, ClientFailure>]] = [:]
+  private(set) var completions: [UInt64: [Result<CallOutcome, ClientError>]] = [:]
   private(set) var requestsSent = 0
   var losesRequests = false
   var losesReplies = false

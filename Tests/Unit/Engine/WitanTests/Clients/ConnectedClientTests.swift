@@ -239,7 +239,7 @@ struct ConnectedClientTests {
     client.unreachable = [0]
     let read = ClientCall.read(Row<Done>("other", access).range, provedAfter: 1)
     try client.handle(.call(read, tag: 2, timeout: .seconds(10)))
-    #expect(throws: ClientFailure.self) { try client.outcome(of: 2) }
+    #expect(throws: ClientError.self) { try client.outcome(of: 2) }
   }
 
   @Test("A certified read is answered by one replica once a checkpoint covers it")
@@ -253,7 +253,7 @@ struct ConnectedClientTests {
     #expect(
       try client.outcome(of: 10).rows(of: KeyValueStore.values.all).rows.map(\.value) == [[4]])
     try client.handle(.call(.read(row.range, provedAfter: 5), tag: 11, timeout: .seconds(1)))
-    #expect(throws: ClientFailure.unanswered(nil)) { try client.outcome(of: 11) }
+    #expect(throws: ClientError.unanswered(nil)) { try client.outcome(of: 11) }
   }
 
   @Test("A request that expires before any replica receives it is signed again and executed once")

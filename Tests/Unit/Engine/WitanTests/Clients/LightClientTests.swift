@@ -19,10 +19,10 @@ struct LightClientTests {
     try client.verify(network.committed(third, view: 5, by: [0, 2, 3]), of: third)
     try client.verify([first, second], endingIn: third)
     try client.verify([], endingIn: third)
-    #expect(throws: LightClient.Fault.brokenChain(below: 3)) {
+    #expect(throws: LightClient.VerificationError.brokenChain(below: 3)) {
       try client.verify([first], endingIn: third)
     }
-    #expect(throws: LightClient.Fault.brokenChain(below: 2)) {
+    #expect(throws: LightClient.VerificationError.brokenChain(below: 2)) {
       try client.verify([network.header(after: nil, salt: 1), second], endingIn: third)
     }
   }
@@ -31,21 +31,23 @@ struct LightClientTests {
   func undecided() throws {
     let header = network.header(after: nil)
     let other = network.header(after: nil, salt: 1)
-    #expect(throws: LightClient.Fault.certificate(.noQuorum(2, needed: 3))) {
+    #expect(throws: LightClient.VerificationError.certificate(.noQuorum(2, needed: 3))) {
       try client.verify(network.committed(header, view: 0, by: [0, 1]), of: header)
     }
-    #expect(throws: LightClient.Fault.otherBlock(certified: 1, shown: 1)) {
+    #expect(throws: LightClient.VerificationError.otherBlock(certified: 1, shown: 1)) {
       try client.verify(network.committed(other), of: header)
     }
     let good = network.committed(header)
     let elsewhere = CommitCertificate(
       epoch: 0, view: 1, sequence: 1, digest: header.digest, commits: good.commits)
-    #expect(throws: LightClient.Fault.certificate(.badSignature(0))) {
+    #expect(throws: LightClient.VerificationError.certificate(.badSignature(0))) {
       try client.verify(elsewhere, of: header)
     }
     let later = CommitCertificate(
       epoch: 3, view: 0, sequence: 1, digest: header.digest, commits: good.commits)
-    #expect(throws: LightClient.Fault.ahead(of: 0, 3)) { try client.verify(later, of: header) }
+    #expect(throws: LightClient.VerificationError.ahead(of: 0, 3)) {
+      try client.verify(later, of: header)
+    }
   }
 
   @Test("A client follows epochs, each signed by the one before")
@@ -54,7 +56,7 @@ struct LightClientTests {
     let lineage = try (1...20).map {
       try network.renewal(in: Epoch($0), at: SequenceNumber($0 * 64))
     }
-    #expect(throws: LightClient.Fault.gap(from: 0, to: 1)) {
+    #expect(throws: LightClient.VerificationError.gap(from: 0, to: 1)) {
       try client.follow(Array(lineage.dropFirst()))
     }
     try client.follow(Array(lineage.prefix(3)))
@@ -63,7 +65,7 @@ struct LightClientTests {
     #expect(client.epoch == 20)
     #expect(client.latest?.sequence == 1_280)
     let header = network.header(after: nil)
-    #expect(throws: LightClient.Fault.forgotten(0)) {
+    #expect(throws: LightClient.VerificationError.forgotten(0)) {
       try client.verify(network.committed(header), of: header)
     }
   }
@@ -77,7 +79,7 @@ struct LightClientTests {
       certificate: CheckpointCertificate(
         summary: second.certificate.summary, epoch: 1, signatures: first.certificate.signatures),
       members: second.members)
-    #expect(throws: LightClient.Fault.certificate(.badSignature(0))) {
+    #expect(throws: LightClient.VerificationError.certificate(.badSignature(0))) {
       try client.follow([first, usurped])
     }
     #expect(client.epoch == 0)
@@ -90,7 +92,9 @@ struct LightClientTests {
     let second = network.certificate(network.summary(at: 64, root: SHA256.hash([1])))
     try client.verify(first)
     try client.verify(first)
-    #expect(throws: LightClient.Fault.split(first, second)) { try client.verify(second) }
+    #expect(throws: LightClient.VerificationError.split(first, second)) {
+      try client.verify(second)
+    }
     try client.verify(network.certificate(network.summary(at: 32)))
     #expect(client.latest == first, "an older state isn't the latest")
   }
@@ -111,34 +115,34 @@ struct LightClientTests {
     }
     let proved = AnswerBody.Certification(certificate: certificate, proof: row.proof)
     #expect(try client.verify(answer(certification: proved), to: query) == row.answer)
-    #expect(throws: LightClient.Fault.unproved(.noProof)) {
+    #expect(throws: LightClient.VerificationError.unproved(.noProof)) {
       try client.verify(answer(), to: query)
     }
     let empty = AnswerBody.Certification(certificate: certificate, proof: [])
-    #expect(throws: LightClient.Fault.unproved(.noProof)) {
+    #expect(throws: LightClient.VerificationError.unproved(.noProof)) {
       try client.verify(answer(certification: empty), to: query)
     }
-    #expect(throws: LightClient.Fault.answer(.contradictory("proof of a refusal"))) {
+    #expect(throws: LightClient.VerificationError.answer(.contradictory("proof of a refusal"))) {
       try client.verify(
         answer(.refused(.unprovable), certification: proved), to: query)
     }
-    #expect(throws: LightClient.Fault.unproved(.otherAnswer)) {
+    #expect(throws: LightClient.VerificationError.unproved(.otherAnswer)) {
       try client.verify(answer(.result([8]), certification: proved), to: query)
     }
-    #expect(throws: LightClient.Fault.refused(.busy)) {
+    #expect(throws: LightClient.VerificationError.refused(.busy)) {
       try client.verify(answer(.refused(.busy)), to: query)
     }
-    #expect(throws: LightClient.Fault.self) {
+    #expect(throws: LightClient.VerificationError.self) {
       try client.verify(answer(certification: proved, at: 65), to: query)
     }
     let old = AnswerBody.Certification(
       certificate: network.certificate(network.summary(at: 32, root: row.root)), proof: row.proof)
-    #expect(throws: LightClient.Fault.tooOld(certified: 32, asked: 64)) {
+    #expect(throws: LightClient.VerificationError.tooOld(certified: 32, asked: 64)) {
       try client.verify(answer(certification: old, at: 32), to: query)
     }
     let another = Query(
       number: 4, mode: .fast, content: row.question, signer: network.client(), chain: network.chain)
-    #expect(throws: LightClient.Fault.otherQuestion) {
+    #expect(throws: LightClient.VerificationError.otherQuestion) {
       try client.verify(answer(certification: proved), to: another)
     }
   }

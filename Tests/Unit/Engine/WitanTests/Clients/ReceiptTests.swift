@@ -29,7 +29,7 @@ struct ReceiptTests {
   }
 
   private func fault(_ receipt: Receipt, _ change: (inout Receipt) -> Void = { _ in }) throws
-    -> LightClient.Fault?
+    -> LightClient.VerificationError?
   {
     var changed = receipt
     change(&changed)
@@ -84,7 +84,8 @@ struct ReceiptTests {
 
   @Test("Replies prove nothing about another request, block or outcome")
   func otherClaim() throws {
-    let other = LightClient.Fault.receipt("a reply is for another request, block or outcome")
+    let other = LightClient.VerificationError.receipt(
+      "a reply is for another request, block or outcome")
     #expect(try fault(receipt()) == nil)
     #expect(try fault(receipt()) { $0.request = twin } == other)
     #expect(try fault(receipt()) { $0.sequence = 4 } == other)
@@ -117,13 +118,13 @@ struct ReceiptTests {
   func sizes() throws {
     var long = receipt()
     long.replies = Array(repeating: long.replies[0], count: Membership.memberLimit + 1)
-    #expect(throws: Malformed.self) { try Receipt(decoding: long.encoded) }
+    #expect(throws: FormatError.self) { try Receipt(decoding: long.encoded) }
     let bytes = receipt().encoded
-    #expect(throws: Malformed.self) {
+    #expect(throws: FormatError.self) {
       try Receipt(decoding: bytes.dropLast(4) + [255, 255, 255, 255])
     }
     for count in 0..<bytes.count {
-      #expect(throws: Malformed.self) { try Receipt(decoding: Array(bytes.prefix(count))) }
+      #expect(throws: FormatError.self) { try Receipt(decoding: Array(bytes.prefix(count))) }
     }
   }
 }

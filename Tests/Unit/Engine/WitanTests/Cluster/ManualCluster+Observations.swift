@@ -28,7 +28,7 @@ extension ManualCluster {
     nodes[index].reports.contains { if case .diverged = $0 { true } else { false } }
   }
 
-  func rejections(at index: Int) -> [Rejection] {
+  func rejections(at index: Int) -> [MessageError] {
     nodes[index].reports.compactMap {
       if case .rejected(let rejection, _, _) = $0 { rejection } else { nil }
     }
@@ -112,7 +112,7 @@ extension ManualCluster {
   /// The first broken invariant of any replica.
   var fault: String? {
     correct.lazy.compactMap { index in
-      self[index].invariantFault.map { "r\(index): \($0)" }
+      self[index].violatedInvariant.map { "r\(index): \($0)" }
     }.first
   }
 

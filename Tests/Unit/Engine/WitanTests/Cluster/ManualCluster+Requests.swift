@@ -102,7 +102,7 @@ extension ManualCluster {
   /// Delivers view-changes and the new-view that names them. Returns why it was refused.
   mutating func open(
     _ newView: NewView, of viewChanges: [ViewChange], at index: Int
-  ) -> Rejection? {
+  ) -> MessageError? {
     for viewChange in viewChanges { send(.viewChange(viewChange), to: index) }
     return send(.newView(newView), to: index)
   }

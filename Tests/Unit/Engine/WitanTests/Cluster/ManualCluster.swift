@@ -164,9 +164,9 @@ struct ManualCluster: MessageForger {
 
   /// Delivers a message over its signer's connection or another's, and returns why it was refused.
   @discardableResult
-  mutating func send(_ message: Message, to index: Int, from sender: Int? = nil) -> Rejection? {
+  mutating func send(_ message: Message, to index: Int, from sender: Int? = nil) -> MessageError? {
     let peer = sender.map { nodes[$0].id } ?? message.signed?.signer ?? 0
-    do throws(Rejection) {
+    do throws(MessageError) {
       let verified = try nodes[index].replica.verifier.verify(message, from: peer)
       let count = nodes[index].reports.count
       handle(.message(verified), at: index)

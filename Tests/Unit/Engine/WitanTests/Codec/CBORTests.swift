@@ -19,10 +19,10 @@ struct CBORTests {
     tooMany.append(to: &text)
     let other: [UInt8] = [0x61, 0x61]
     for bytes in [[0xA1] + text + other, [0xA1] + other + text] {
-      #expect(throws: Malformed.self) { try CBOR.decode([String: String].self, from: bytes) }
+      #expect(throws: FormatError.self) { try CBOR.decode([String: String].self, from: bytes) }
     }
-    #expect(throws: Malformed.self) { try CBOR.encode(tooMany) }
-    #expect(throws: Malformed.self) { try CBOR.encode([[tooMany: 1]]) }
+    #expect(throws: FormatError.self) { try CBOR.encode(tooMany) }
+    #expect(throws: FormatError.self) { try CBOR.encode([[tooMany: 1]]) }
   }
 
   indirect enum Tree: Hashable, Codable {
@@ -102,10 +102,10 @@ struct CBORTests {
     for bytes in inputs {
       #expect(throws: (any Error).self) { try CBOR.decode(Either.self, from: bytes) }
     }
-    #expect(throws: Malformed.self) {
+    #expect(throws: FormatError.self) {
       try CBOR.decode([String: Int].self, from: [0xA2, 0x60, 0, 0x60, 1])
     }
-    #expect(throws: Malformed.invalid("a key")) {
+    #expect(throws: FormatError.invalid("a key")) {
       try CBOR.decode([String: Int].self, from: [0xA1, 0x61, 0xFF, 0])
     }
     // What can be written can be read.

@@ -92,7 +92,7 @@ struct EverydayTypeTests {
     for value: any Encodable in [
       Decimal.nan, Date(timeIntervalSince1970: .nan), Date.distantFuture + 1e12,
     ] {
-      #expect(throws: Malformed.self) { try CBOR.encode(value) }
+      #expect(throws: FormatError.self) { try CBOR.encode(value) }
     }
   }
 
@@ -120,7 +120,7 @@ struct EverydayTypeTests {
     func refuse<Key: OrderedKey & Sendable>(_ keys: Key...) {
       for key in keys {
         var state = StateMap()
-        #expect(throws: Aborted.keyTooLong(table: "t")) {
+        #expect(throws: AbortError.keyTooLong(table: "t")) {
           try NoApplication().transact(on: &state) { try $0.set(Table<Key, Int>("t")[key], to: 1) }
         }
       }
@@ -151,7 +151,7 @@ struct EverydayTypeTests {
 
   @Test func `an error's localized description is its description`() {
     for error: any Error in [
-      ClientFailure.refuted(reason: "x = 7"), Aborted.overBudget, Diagnostic("a", remedy: "b"),
+      ClientError.refuted(reason: "x = 7"), AbortError.overBudget, WitanError("a", remedy: "b"),
     ] {
       #expect(error.localizedDescription == "\(error)")
     }

@@ -12,7 +12,7 @@ struct RoundTripTests {
     _ make: @escaping @Sendable (inout Draw) -> Value?
   ) {
     property(name, cases: 60, sourceLocation: sourceLocation) { draw in
-      guard let value = make(&draw) else { throw Discard() }
+      guard let value = make(&draw) else { throw DiscardError() }
       let bytes = value.encoded
       draw.record("\(value)")
       let again = try Value(decoding: bytes)
@@ -168,7 +168,7 @@ struct RoundTripTests {
   func digestOfBody() {
     var draw = Draw(seed: 4)
     let sealed = Sealed(signed: draw.statement(.block), body: draw.block())
-    #expect(throws: Malformed.invalid("statement's digest")) {
+    #expect(throws: FormatError.invalid("statement's digest")) {
       try Message(decoding: Message.block(sealed).encoded)
     }
   }

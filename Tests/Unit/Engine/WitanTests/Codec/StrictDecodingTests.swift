@@ -18,7 +18,7 @@ struct StrictDecodingTests {
   func `an unknown field or a second case is refused with its name`(
     command: [String: [String: Int]], name: String
   ) {
-    #expect(throws: Aborted.unexpected(name: name)) {
+    #expect(throws: AbortError.unexpected(name: name)) {
       try CBOR.decodeStrictly(Command.self, from: CBOR.encode(command))
     }
   }
@@ -77,10 +77,10 @@ struct StrictDecodingTests {
   }
 
   @Test func `nothing is dropped from a list, or by a type without fields`() {
-    #expect(throws: Malformed.self) {
+    #expect(throws: FormatError.self) {
       try CBOR.decodeStrictly(Range<Int>.self, from: CBOR.encode([1, 2, 3]))
     }
-    #expect(throws: Aborted.unexpected(name: "a")) {
+    #expect(throws: AbortError.unexpected(name: "a")) {
       try CBOR.decodeStrictly(Done.self, from: CBOR.encode(["a": 1]))
     }
   }

@@ -63,7 +63,7 @@ struct EmbeddingTests {
   @Test("A host refuses to start with a first state that differs from its genesis")
   func otherState() throws {
     let signer = SimulatedAuthority(seed: 1).signer(0)
-    #expect(throws: Witan.Host.Failure.otherState) {
+    #expect(throws: Witan.Host.StartError.otherState) {
       try Witan.Host(
         genesis: Guestbook.genesis([signer.publicKey]), identity: 0, signer: signer,
         at: Moment(0, timeOfDay: 0), application: Deployment(Guestbook(), state: StateMap())

@@ -23,7 +23,7 @@ struct ConflictTests {
 
   private func fault(
     _ one: SignedStatement, _ other: SignedStatement, lineage: [EpochChange] = []
-  ) -> EvidenceFault? {
+  ) -> EvidenceError? {
     network.fault(of: .conflict(one, other), lineage: lineage)
   }
 

@@ -11,7 +11,7 @@ struct OmissionTests {
   /// Another chain, which replaces the first one.
   let fork: [Block]
 
-  private let shown = EvidenceFault.nothingHidden("it shows what the commit proves")
+  private let shown = EvidenceError.nothingHidden("it shows what the commit proves")
 
   init() throws {
     network = try Network()
@@ -31,7 +31,7 @@ struct OmissionTests {
     .committed(network.committed(block.header, view: view), block.header)
   }
 
-  private func fault(_ viewChange: ViewChange, commit: SignedStatement? = nil) -> EvidenceFault? {
+  private func fault(_ viewChange: ViewChange, commit: SignedStatement? = nil) -> EvidenceError? {
     network.fault(of: .omission(commit: commit ?? self.commit, viewChange: viewChange))
   }
 
@@ -76,7 +76,7 @@ struct OmissionTests {
   @Test("A view-change that needn't show the commit doesn't convict")
   func notBound() {
     // A checkpoint covers the commit.
-    let covered = EvidenceFault.nothingHidden("a checkpoint covers the commit")
+    let covered = EvidenceError.nothingHidden("a checkpoint covers the commit")
     #expect(fault(viewChange(stable: stable(blocks[2]))) == covered)
     #expect(fault(viewChange(stable: stable(blocks[3]))) == covered)
     // The view-change came before the commit.

@@ -36,7 +36,7 @@ struct OverstayTests {
     // Votes within the term, from the next epoch, or without a signed end don't convict.
     func fault(
       _ vote: SignedStatement, _ end: SignedStatement, _ state: CheckpointSummary
-    ) -> EvidenceFault? {
+    ) -> EvidenceError? {
       network.fault(of: .overstay(vote: vote, end: end, state: state))
     }
     #expect(fault(vote(at: 65), end, state) == nil)

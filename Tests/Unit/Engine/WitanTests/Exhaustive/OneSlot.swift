@@ -144,7 +144,7 @@ struct Participant {
     sentLast = 0
     host.handle(event, at: Self.moment)
     perform()
-    fault = fault ?? replica.invariantFault
+    fault = fault ?? replica.violatedInvariant
   }
 
   private mutating func perform() {

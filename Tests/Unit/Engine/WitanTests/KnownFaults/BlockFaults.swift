@@ -14,7 +14,7 @@ struct BlockFaults {
     let body = frame.count - 64 - 10  // Inside of the operation, before the client's signature.
     var changed = frame
     changed[body] ^= 1
-    #expect(throws: Rejection.malformed(.invalid("block's payload"))) {
+    #expect(throws: MessageError.malformed(.invalid("block's payload"))) {
       try cluster[3].verifier.verify(frame: changed)
     }
   }
@@ -132,12 +132,13 @@ struct BlockFaults {
     var cluster = try ManualCluster(faulty: [0])
     let poison = cluster.request(1, by: 3)
     cluster.verdict = { _, block in
-      block.requests.contains(poison) ? .invalid(InvalidBlock("it proves nothing")) : .valid
+      block.requests.contains(poison) ? .invalid(InvalidBlockError("it proves nothing")) : .valid
     }
     let block = cluster.block(1, [poison])
     cluster.broadcast(cluster.propose(block, by: 0))
     #expect(cluster.correct.allSatisfy { cluster.sent(.prepare, by: $0).isEmpty })
-    #expect(cluster.suspicions(of: 2).first == .refusedBlock(InvalidBlock("it proves nothing")))
+    #expect(
+      cluster.suspicions(of: 2).first == .refusedBlock(InvalidBlockError("it proves nothing")))
     try cluster.execute(1)
     #expect(cluster.views == [1, 1, 1])
     #expect(cluster.correct.map { cluster[$0].executed } == [1, 1, 1])
@@ -148,7 +149,7 @@ struct BlockFaults {
   func f44RefusedTogether() throws {
     var cluster = try ManualCluster { $0.batchDelay = .microseconds(10_000) }
     cluster.verdict = { _, block in
-      block.requests.count > 1 ? .invalid(InvalidBlock("together")) : .valid
+      block.requests.count > 1 ? .invalid(InvalidBlockError("together")) : .valid
     }
     for client in UInt64(1)...5 { try cluster.submit(cluster.request(1, by: client)) }
     cluster.elapse(.seconds(2))

@@ -28,7 +28,7 @@ struct CrashFaults {
       try cluster.leadOnce(index)
       let position = Comment("r\(index) after \(count) records, \(provocation)")
       #expect(cluster.convictions(of: index, knowing: verifier).isEmpty, position)
-      #expect(cluster[index].invariantFault == nil, position)
+      #expect(cluster[index].violatedInvariant == nil, position)
     }
   }
 

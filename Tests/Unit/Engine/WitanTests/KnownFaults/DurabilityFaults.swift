@@ -53,7 +53,7 @@ struct DurabilityFaults {
         #expect(replicas[0].epoch == replicas[1].epoch)
         #expect(replicas[0].locks == replicas[1].locks)
         #expect(replicas[0].stableCheckpoint == replicas[1].stableCheckpoint)
-        #expect(replicas[1].invariantFault == nil)
+        #expect(replicas[1].violatedInvariant == nil)
       }
     }
   }
@@ -159,7 +159,7 @@ struct DurabilityFaults {
     try cluster.restart(3)
     #expect(cluster[3].executed == 12 && cluster[3].stableCheckpoint?.sequence == 16)
     #expect(cluster[3].window.decision(at: 17) != nil)
-    #expect(cluster[3].invariantFault == nil)
+    #expect(cluster[3].violatedInvariant == nil)
     #expect(cluster[3].locks.map(\.header.digest) == [blocks[16].digest, blocks[17].digest])
     for index in 0...1 { cluster.send(.viewChange(cluster.viewChange(to: 1, by: index)), to: 3) }
     #expect(cluster.sent(.viewChange, by: 3).count == 1)

@@ -16,7 +16,7 @@ struct InputFaults {
       .fetchState(cluster.seal(.fetchState, StateQuery(pages: pages, knownEpoch: 0), at: 4, by: 1))
     }
     let tooMany = query(Array(repeating: root, count: Bounds.chunkPages + 1))
-    #expect(throws: Malformed.self) { try Message(decoding: tooMany.encoded) }
+    #expect(throws: FormatError.self) { try Message(decoding: tooMany.encoded) }
     for message in [query([.zero]), query([cluster.chain, root])] { cluster.send(message, to: 0) }
     #expect(cluster.sent(.chunk, by: 0).count == 1 && cluster.pagesSent(by: [0]) == [root])
   }
@@ -33,11 +33,12 @@ struct InputFaults {
         cluster.propose(block, by: 0), cluster.prepare(block, by: 1), cluster.prepare(block, by: 2),
         cluster.commit(block, by: 0), cluster.commit(block, by: 1), cluster.commit(block, by: 2),
       ] {
-        #expect(throws: Rejection.self) { try cluster[3].verifier.verify(frame: [1, 2, 3]) }
+        #expect(throws: MessageError.self) { try cluster[3].verifier.verify(frame: [1, 2, 3]) }
         #expect(cluster.send(.commit(stranger), to: 3) == .notMember(77))
         cluster.send(cluster.commit(block, by: 1, view: View(.max)), to: 3)
         #expect(cluster.send(cluster.prepare(block, by: 0), to: 3) != nil)
-        cluster.handle(.response(.validated(SHA256.hash([1]), .invalid(InvalidBlock("?")))), at: 3)
+        cluster.handle(
+          .response(.validated(SHA256.hash([1]), .invalid(InvalidBlockError("?")))), at: 3)
         #expect(cluster.send(good, to: 3) == nil)
       }
     }

@@ -97,7 +97,7 @@ struct LoadFaults {
   func f100FloodInRefusedBlocks() throws {
     var cluster = try ManualCluster { $0.window = 64 }
     cluster.verdict = { _, block in
-      block.requests.count > 1 ? .invalid(InvalidBlock(code: 1, "two requests")) : .valid
+      block.requests.count > 1 ? .invalid(InvalidBlockError(code: 1, "two requests")) : .valid
     }
     cluster.fill(0, with: (1...200).map { cluster.request($0, by: 1) })
     try cluster.submit(cluster.request(201, by: 1), to: [0])

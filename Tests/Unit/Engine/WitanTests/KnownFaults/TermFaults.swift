@@ -73,7 +73,7 @@ struct TermFaults {
     let latest = client.latest
     for next in [nil, newcomers] {
       let certificate = try forged(at: 1_000, next: next)
-      #expect(throws: LightClient.Fault.certificate(.outsideTerm(0, 1_000))) {
+      #expect(throws: LightClient.VerificationError.certificate(.outsideTerm(0, 1_000))) {
         try client.verify(certificate)
       }
       // A client that knows only the genesis must accept them.
@@ -82,7 +82,7 @@ struct TermFaults {
     }
     #expect(client.latest == latest)
     let block = cluster.block(5, [cluster.request(90)])
-    #expect(throws: LightClient.Fault.certificate(.outsideTerm(0, 5))) {
+    #expect(throws: LightClient.VerificationError.certificate(.outsideTerm(0, 5))) {
       try client.verify(cluster.decision(block))
     }
   }
@@ -92,17 +92,17 @@ struct TermFaults {
   func f67OtherEnds() throws {
     let verifier = cluster[4].verifier
     let known = try #require(cluster[4].changes.first)
-    #expect(verifier.fault(of: known) == nil)
+    #expect(verifier.validationError(of: known) == nil)
     let next = try Membership(newcomers)
     let other = EpochChange(
       certificate: try forged(at: 4, next: newcomers), members: next)
-    #expect(verifier.fault(of: other) == .otherEnd(0, 4))
+    #expect(verifier.validationError(of: other) == .otherEnd(0, 4))
     let early = EpochChange(
       certificate: try forged(at: 2, next: newcomers), members: next)
-    #expect(verifier.fault(of: early) == .otherEnd(0, 4))
+    #expect(verifier.validationError(of: early) == .otherEnd(0, 4))
     let late = EpochChange(
       certificate: try forged(at: 8, next: newcomers), members: next)
-    #expect(verifier.fault(of: late) == .outsideTerm(0, 8))
+    #expect(verifier.validationError(of: late) == .outsideTerm(0, 8))
   }
 
   // Red if votes or locks of an earlier epoch are accepted for any sequence.
@@ -111,11 +111,11 @@ struct TermFaults {
     let verifier = cluster[4].verifier
     for (sequence, rejection) in [
       (4, nil), (5, .improper("a vote outside its signer's term")),
-    ] as [(SequenceNumber, Rejection?)] {
+    ] as [(SequenceNumber, MessageError?)] {
       let vote = Message.commit(cluster.vote(.commit, for: .zero, at: sequence, by: 1))
       #expect(verifier.rejection(of: vote) == rejection)
     }
-    let outside = Rejection.badCertificate(.outsideTerm(0, 5))
+    let outside = MessageError.badCertificate(.outsideTerm(0, 5))
     let blocks = cluster.blocks(1...5)
     for count in 4...5 {
       let locks = blocks.prefix(count).map { cluster.lock($0, by: [1, 2]) }

@@ -31,7 +31,7 @@ struct TrustFaults {
     try inTime.follow([change])
     #expect(inTime.epoch == 1)
     var late = client(at: Micros(LightClient.trustingPeriod) + 1)
-    let fault = LightClient.Fault.expired(since: 0, period: .seconds(14 * 86_400))
+    let fault = LightClient.VerificationError.expired(since: 0, period: .seconds(14 * 86_400))
     #expect(throws: fault) { try late.follow([change]) }
     #expect(throws: fault) { try late.verify(network.certificate(network.summary(at: 32))) }
     let header = network.header(after: nil)
@@ -69,12 +69,12 @@ struct TrustFaults {
     let change = try network.renewal(in: 1, at: 64)
     let checkpoint = try TrustedCheckpoint(change.certificate, members: change.members)
     #expect(try TrustedCheckpoint(decoding: checkpoint.encoded) == checkpoint)
-    #expect(throws: CertificateFault.mismatch("the members in office")) {
+    #expect(throws: CertificateError.mismatch("the members in office")) {
       try TrustedCheckpoint(change.certificate, members: network.members)
     }
     var client = client(at: 0, from: checkpoint)
     #expect(client.epoch == 1 && client.latest == change.certificate)
-    #expect(throws: LightClient.Fault.forgotten(0)) {
+    #expect(throws: LightClient.VerificationError.forgotten(0)) {
       try client.verify(network.certificate(network.summary(at: 1_000)))
     }
     let present = network.summary(at: 96, epoch: 1, members: change.members)
@@ -130,7 +130,7 @@ struct TrustFaults {
     #expect(throws: Never.self) { try early.verify(manifest) }
     let checkpoint = try TrustedCheckpoint(truth.certificate, members: truth.members)
     let informed = Verifier(genesis: cluster.genesis, from: checkpoint, scheme: cluster.scheme)
-    #expect(throws: Rejection.self) { try informed.verify(manifest) }
+    #expect(throws: MessageError.self) { try informed.verify(manifest) }
 
     cluster.crash(7)
     cluster.nodes[7].records = []

@@ -107,7 +107,7 @@ struct TurnTests {
     let others = (UInt64(9)...16).map { cluster.request(1, by: $0) }
     cluster.verdict = { _, block in
       doClash && block.requests.count(where: clashing.contains) > 1
-        ? .invalid(InvalidBlock("two requests clash")) : .valid
+        ? .invalid(InvalidBlockError("two requests clash")) : .valid
     }
     cluster.withhold(.assemble)
     for request in clashing + others { try cluster.submit(request) }

@@ -18,7 +18,7 @@ struct GenesisTests {
   ) -> String? {
     var parameters = Parameters()
     change(&parameters)
-    do throws(ImpossibleGenesis) {
+    do throws(GenesisError) {
       _ = try Genesis(
         name: name, members: members ?? [member(0)], parameters: parameters,
         applicationData: application)
@@ -123,29 +123,29 @@ struct GenesisTests {
       genesis.indices.dropLast(8).first { Array(genesis[$0..<$0 + 8]) == bytes })
     genesis[index] = 1
     #expect(
-      throws: Malformed.impossible(.parameter(.window)), "the window is too small"
+      throws: FormatError.impossible(.parameter(.window)), "the window is too small"
     ) { try Genesis(decoding: genesis) }
 
     var writer = ByteWriter()
     writer.write([member(1, power: 0)])
     writer.write(Membership.creditLimit)
     writer.write(false)
-    #expect(throws: Malformed.impossible(.membership(.zeroPower(1)))) {
+    #expect(throws: FormatError.impossible(.membership(.zeroPower(1)))) {
       try Membership(decoding: writer.bytes)
     }
-    #expect(throws: Malformed.impossible(.membership(.empty))) {
+    #expect(throws: FormatError.impossible(.membership(.empty))) {
       try Membership(decoding: [UInt8](repeating: 0, count: 4 + 32))
     }
     writer.reset()
     writer.write([member(1), member(0)])
     writer.write(Digest.zero)
-    #expect(throws: Malformed.notCanonical("membership")) {
+    #expect(throws: FormatError.notCanonical("membership")) {
       try Membership(decoding: writer.bytes)
     }
 
     genesis = try Network(1).genesis.encoded
     genesis[5] = 0xff
-    #expect(throws: Malformed.invalid("genesis' name")) { try Genesis(decoding: genesis) }
+    #expect(throws: FormatError.invalid("genesis' name")) { try Genesis(decoding: genesis) }
   }
 
   @Test("Every field changes the digest")

@@ -242,7 +242,9 @@ struct BookkeepingTests {
     property { [waiting = cluster[3]] draw in
       var replica = waiting
       replica.pacemaker.rewrite = (0, 0)
-      guard let start = replica.runningTimeout()?.since else { throw Malformed.invalid("no wait") }
+      guard let start = replica.runningTimeout()?.since else {
+        throw FormatError.invalid("no wait")
+      }
       let began = draw.integer(in: 0...2 * start.rawValue)
       let ended = draw.integer(in: began...2 * start.rawValue)
       replica.pacemaker.rewrite = (Micros(began), Micros(ended))

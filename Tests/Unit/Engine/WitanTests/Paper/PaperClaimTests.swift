@@ -68,9 +68,9 @@ struct PaperClaimTests {
     let verifier = cluster[0].verifier
     let stable = try #require(cluster[3].stableCheckpoint)
     #expect(stable.sequence == 12 && stable.signatures.seats.count >= 3)
-    #expect(verifier.fault(of: stable) == nil)
+    #expect(verifier.validationError(of: stable) == nil)
     let decision = try #require(cluster[2].decision(at: 13)).certificate
-    #expect(decision.commits.seats.count >= 3 && verifier.fault(of: decision) == nil)
+    #expect(decision.commits.seats.count >= 3 && verifier.validationError(of: decision) == nil)
 
     try cluster.execute(14...16)
     for node in cluster.nodes {

@@ -227,7 +227,7 @@ struct TransferTimeouts: AdaptivePart {
     peers = Array(StateTransfer.Peer.all(of: network.members).dropLast())
     let state = network.certificate(network.summary(at: 64, systemRoot: Self.pages[0].digest))
     guard let target = Position(after: state, members: network.members, of: network.genesis) else {
-      throw Malformed.invalid("position")
+      throw FormatError.invalid("position")
     }
     transfer.begin(target, from: 0)
     transfer.addMissingPages(Self.pages.dropFirst().map(\.digest))

@@ -35,7 +35,7 @@ struct RejoiningTests {
           try cluster.leadOnce(index)
           #expect(
             cluster.convictions(of: index, knowing: run[index].verifier).isEmpty, "\(provocation)")
-          #expect(cluster[index].invariantFault == nil, "\(provocation)")
+          #expect(cluster[index].violatedInvariant == nil, "\(provocation)")
         }
       }
     }
@@ -122,7 +122,7 @@ struct RejoiningTests {
     var cluster = try ManualCluster { $0.epochLength = 4 }
     try cluster.restartWithoutDisk(3)
     cluster.clockOffset = Micros(LightClient.trustingPeriod)
-    #expect(throws: Host.Failure.outdatedStart) { try cluster.restartWithoutDisk(3) }
+    #expect(throws: Host.StartError.outdatedStart) { try cluster.restartWithoutDisk(3) }
   }
 
   /// Six of seven are honest, but r6 has lost its journal. r5 claims that it has executed far more

@@ -55,7 +55,7 @@ extension GoldenVector {
 
     private func certificate<Value: Canonical & Equatable>(
       _ name: String, _ about: String, _ value: Value,
-      fault: @escaping @Sendable (Value, Verifier) -> CertificateFault?
+      fault: @escaping @Sendable (Value, Verifier) -> CertificateError?
     ) -> GoldenVector {
       let verifier = network.verifier
       return GoldenVector(name, about, value) {
@@ -210,7 +210,7 @@ extension GoldenVector {
           signed.statement.isSigned(
             signed.signature, by: members[seat].key, chain: verifier.chain,
             scheme: verifier.scheme)
-        else { throw Rejection.badSignature }
+        else { throw MessageError.badSignature }
       }
       func answer(_ name: String, _ about: String, _ body: AnswerBody) -> GoldenVector {
         GoldenVector(
@@ -249,30 +249,33 @@ extension GoldenVector {
 
     private var certificates: [GoldenVector] {
       let header = blocks[0].header
-      let lockFault: @Sendable (Lock, Verifier) -> CertificateFault? = { lock, verifier in
+      let lockProblem: @Sendable (Lock, Verifier) -> CertificateError? = { lock, verifier in
         guard let members = verifier.members(of: lock.epoch) else {
           return .unknownEpoch(lock.epoch)
         }
-        return lock.fault(members: members, chain: verifier.chain, scheme: verifier.scheme)
+        return lock.validationError(
+          members: members, chain: verifier.chain, scheme: verifier.scheme)
       }
       return [
         certificate(
           "certificate-prepared", "Proof that a block was prepared", network.prepared(header)
-        ) { lockFault(.prepared($0), $1) },
+        ) { lockProblem(.prepared($0), $1) },
         certificate(
           "certificate-commit", "Proof that a block was decided", network.committed(header)
-        ) { $1.fault(of: $0) },
+        ) { $1.validationError(of: $0) },
         certificate(
           "certificate-checkpoint", "Proof of a state", stable
-        ) { $1.fault(of: $0) },
+        ) { $1.validationError(of: $0) },
         certificate(
           "lock-prepared", "A lock on a prepared block", network.lock(blocks[0]),
-          fault: lockFault),
+          fault: lockProblem),
         certificate(
           "lock-committed", "A lock on a decided block",
-          Lock.committed(network.committed(header), header), fault: lockFault),
+          Lock.committed(network.committed(header), header), fault: lockProblem),
         GoldenVector("checkpoint-summary", "A state, as digests", stable.summary),
-        certificate("epoch-change", "From one epoch to the next", change) { $1.fault(of: $0) },
+        certificate("epoch-change", "From one epoch to the next", change) {
+          $1.validationError(of: $0)
+        },
       ]
     }
 

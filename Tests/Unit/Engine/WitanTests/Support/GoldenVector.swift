@@ -14,7 +14,7 @@ struct GoldenVector: Sendable, CustomTestStringConvertible {
   /// Whether some bytes decode to this value.
   let isValue: @Sendable ([UInt8]) -> Bool
   /// Decodes bytes and encodes the result.
-  let rewritten: @Sendable ([UInt8]) -> Result<[UInt8], Malformed>
+  let rewritten: @Sendable ([UInt8]) -> Result<[UInt8], FormatError>
   /// Whether a verifier accepts these bytes; nil for unsigned values.
   let isAccepted: (@Sendable ([UInt8]) -> Bool)?
 
@@ -27,7 +27,7 @@ struct GoldenVector: Sendable, CustomTestStringConvertible {
     bytes = value.encoded
     isValue = { (try? Value(decoding: $0)) == value }
     rewritten = { bytes in
-      do throws(Malformed) {
+      do throws(FormatError) {
         return .success(try Value(decoding: bytes).encoded)
       } catch {
         return .failure(error)

@@ -85,7 +85,7 @@ extension ScriptedNetwork {
       let index = try index(of: id)
       guard cluster.nodes[index].isUp else { continue }
       begin("\("\(id) <- \(client)".padding(to: 13)) REQUEST \(name)") { network in
-        do throws(Rejection) {
+        do throws(MessageError) {
           let verified = try network.cluster[index].verifier.verify(request)
           network.handle(.request(verified), at: index)
         } catch {

@@ -145,7 +145,7 @@ extension ScriptedNetwork {
   private func verdict(_ words: inout Words) throws -> Verdict {
     switch try words.take("valid or invalid") {
     case "valid": return .valid
-    case "invalid": return .invalid(InvalidBlock(try words.take("a reason")))
+    case "invalid": return .invalid(InvalidBlockError(try words.take("a reason")))
     case let other: throw CommandError("expected valid or invalid, found \(other)")
     }
   }

@@ -63,7 +63,7 @@ extension ScriptedNetwork {
     guard cluster.nodes[index].isUp else { return }
     let link = "\(index.replicaID) <- \(envelope.from.replicaID)"
     begin("\(link.padding(to: 13)) \(described)") { network in
-      do throws(Rejection) {
+      do throws(MessageError) {
         let verified = try network.cluster[index].verifier.verify(frame: frame)
         network.handle(.message(verified), at: index)
       } catch {

@@ -124,7 +124,7 @@ struct ScriptedNetwork {
     }
     guard node.isUp else { return }
     showTimers(at: index)
-    if let fault = node.replica.invariantFault { output.append("  BROKEN: \(fault)") }
+    if let fault = node.replica.violatedInvariant { output.append("  BROKEN: \(fault)") }
   }
 
   private mutating func show(_ action: HostAction, response: Response?, at index: Int) {

@@ -12,17 +12,17 @@ struct DescriptionTests {
   func distinct() throws {
     let network = try Network()
     let certificate = network.certificate(network.summary(at: 64))
-    expectDistinct(Refusal.allCases.map { Rejection.refused($0) })
+    expectDistinct(Refusal.allCases.map { MessageError.refused($0) })
     expectDistinct(
       [
         .wrongSignatureCount, .unknownSeat(Seat(4)), .leaderCountedTwice, .noQuorum(2, needed: 3),
         .badSignature(1), .unknownEpoch(7), .mismatch("a part"),
-      ] as [CertificateFault])
+      ] as [CertificateError])
     expectDistinct(
       [
         .unrelated, .noConflict, .notExclusive(.status), .unknownEpoch(3), .notMember(4),
         .badSignature, .withinTerm, .nothingHidden("why"),
-      ] as [EvidenceFault])
+      ] as [EvidenceError])
     expectDistinct(
       [
         .ahead(of: 1, 2), .forgotten(1), .expired(since: 1, period: .seconds(2)),
@@ -30,10 +30,10 @@ struct DescriptionTests {
         .certificate(.wrongSignatureCount), .otherBlock(certified: 1, shown: 2),
         .brokenChain(below: 3), .otherQuestion, .answer(.badSignature), .refused(.busy),
         .unproved(.noProof), .tooOld(certified: 1, asked: 2), .split(certificate, certificate),
-      ] as [LightClient.Fault])
+      ] as [LightClient.VerificationError])
     expectDistinct(
       [
         .noProof, .malformed(.truncated), .incomplete, .otherAnswer,
-      ] as [Unproved])
+      ] as [MerkleProofError])
   }
 }

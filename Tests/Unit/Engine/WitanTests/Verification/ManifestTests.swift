@@ -33,7 +33,7 @@ struct ManifestTests {
         .manifest, Manifest(lineage: lineage, certificate: certificate), epoch: epoch, by: id))
   }
 
-  private func rejection(of message: Message, verifier: Verifier? = nil) -> Rejection? {
+  private func rejection(of message: Message, verifier: Verifier? = nil) -> MessageError? {
     (verifier ?? network.verifier).rejection(of: message)
   }
 

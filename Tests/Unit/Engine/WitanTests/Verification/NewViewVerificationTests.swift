@@ -23,24 +23,25 @@ struct NewViewVerificationTests {
     ]
   }
 
-  private func rejection(of newView: NewView) -> Rejection? {
+  private func rejection(of newView: NewView) -> MessageError? {
     network.verifier.rejection(of: .newView(newView))
   }
 
-  private func rejection(_ viewChanges: [ViewChange]) -> Rejection? {
+  private func rejection(_ viewChanges: [ViewChange]) -> MessageError? {
     rejection(of: network.newView(1, from: viewChanges))
   }
 
   /// Why a new-view is refused, on its own or with its view-changes.
-  private func rejection(of newView: NewView, restingOn viewChanges: [ViewChange]) -> Rejection? {
-    rejection(of: newView) ?? network.verifier.fault(of: newView, restingOn: viewChanges)
+  private func rejection(of newView: NewView, restingOn viewChanges: [ViewChange]) -> MessageError?
+  {
+    rejection(of: newView) ?? network.verifier.validationError(of: newView, restingOn: viewChanges)
   }
 
   /// Why r1's new-view with these proposals is refused. By default r1 signs them.
   private func rejection(
     proposing blocks: [Block], view: View = 1, signed id: ReplicaID = 1,
     kind: StatementKind = .prePrepare
-  ) -> Rejection? {
+  ) -> MessageError? {
     let proposals = blocks.map {
       network.vote(kind, for: $0.digest, at: $0.header.height, view: view, by: id).signature
     }
@@ -66,7 +67,7 @@ struct NewViewVerificationTests {
     let network = try Network(powers: [1, 1, 1, 7])
     let verifier = network.verifier
     let light = [0, 1, 2].map { network.viewChange(to: 1, by: $0) }
-    #expect(throws: Rejection.badNewView("too few view-changes")) {
+    #expect(throws: MessageError.badNewView("too few view-changes")) {
       try verifier.verify(.newView(network.newView(1, from: light)))
     }
     _ = try verifier.verify(
@@ -77,12 +78,12 @@ struct NewViewVerificationTests {
     "Repeated and forged view-changes, and those of strangers or other views, are refused (F2, F3, F17)"
   )
   func invalidViewChanges() {
-    let twice = Rejection.badNewView("a view-change counted twice")
+    let twice = MessageError.badNewView("a view-change counted twice")
     #expect(rejection([changes[0], changes[1], changes[1]]) == twice)
     #expect(rejection([changes[0], changes[2], network.viewChange(to: 1, by: 2)]) == twice)
     #expect(rejection(changes + [changes[0]]) == twice)
 
-    let other = Rejection.badNewView("a view-change for another view")
+    let other = MessageError.badNewView("a view-change for another view")
     for view in [0, 2, View(.max)] {
       #expect(rejection([changes[0], changes[1], network.viewChange(to: view, by: 3)]) == other)
     }
@@ -109,7 +110,7 @@ struct NewViewVerificationTests {
     let weak = Lock.prepared(network.prepared(blocks[0].header, by: [3]))
     let unproved = network.viewChange(to: 1, by: 3, locks: [weak])
     #expect(rejection([changes[0], changes[1], unproved]) == nil)
-    #expect(throws: Rejection.badCertificate(.noQuorum(2, needed: 3))) {
+    #expect(throws: MessageError.badCertificate(.noQuorum(2, needed: 3))) {
       try network.verifier.verify(.viewChange(unproved))
     }
   }
@@ -117,7 +118,7 @@ struct NewViewVerificationTests {
   @Test("More proposals than a window holds are refused")
   func tooManyProposals() {
     let limit = Int(network.genesis.parameters.window)
-    for (count, expected) in [(limit, nil), (limit + 1, Rejection.overLimit("proposals"))] {
+    for (count, expected) in [(limit, nil), (limit + 1, MessageError.overLimit("proposals"))] {
       let newView = network.newView(
         1, changes, proposals: Array(repeating: Signature(), count: count), sequence: 0, by: 1)
       #expect(rejection(of: newView) == expected)
@@ -134,10 +135,10 @@ struct NewViewVerificationTests {
           by: 2))
     }
     _ = try network.verifier.verify(query(Bounds.wantedViewChanges))
-    #expect(throws: Rejection.overLimit("wanted view-changes")) {
+    #expect(throws: MessageError.overLimit("wanted view-changes")) {
       try network.verifier.verify(query(Bounds.wantedViewChanges + 1))
     }
-    #expect(throws: Malformed.self) {
+    #expect(throws: FormatError.self) {
       try Message(decoding: query(Bounds.wantedViewChanges + 1).encoded)
     }
   }
@@ -167,12 +168,12 @@ struct NewViewVerificationTests {
   func proposals() {
     #expect(rejection(proposing: [blocks[0], blocks[1]]) == nil)
 
-    let miscounted = Rejection.badNewView("the number of proposals")
+    let miscounted = MessageError.badNewView("the number of proposals")
     #expect(rejection(proposing: []) == miscounted)
     #expect(rejection(proposing: [blocks[0]]) == miscounted)
     #expect(rejection(proposing: blocks) == miscounted)
 
-    let wrong = Rejection.badNewView("a proposal of another block than the one selected")
+    let wrong = MessageError.badNewView("a proposal of another block than the one selected")
     let fork = network.blocks(2, fork: 1)
     #expect(rejection(proposing: [fork[0], blocks[1]]) == wrong)
     #expect(rejection(proposing: [blocks[0], fork[1]]) == wrong)
@@ -192,7 +193,7 @@ struct NewViewVerificationTests {
       network.viewChange(to: 3, by: 1, locks: [network.lock(fork[0], view: 2)]),
       network.viewChange(to: 3, by: 2, locks: [network.lock(blocks[0], view: 1)]),
     ]
-    func rejection(_ block: Block) -> Rejection? {
+    func rejection(_ block: Block) -> MessageError? {
       let proposal = network.vote(.prePrepare, for: block.digest, view: 3, by: 3).signature
       return self.rejection(
         of: network.newView(3, changes, proposals: [proposal], sequence: 0, by: 3),

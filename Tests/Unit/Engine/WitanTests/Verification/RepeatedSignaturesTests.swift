@@ -36,7 +36,7 @@ struct RepeatedSignaturesTests {
     let prepares = [sign(.prepare, 1), sign(.prepare, 2)]
     #expect(throws: Never.self) { try verifier.verify(change(by: 1, prepares)) }
     #expect(throws: Never.self) { try verifier.verify(change(by: 2, prepares)) }
-    #expect(throws: Rejection.badCertificate(.badSignature(2))) {
+    #expect(throws: MessageError.badCertificate(.badSignature(2))) {
       try verifier.verify(change(by: 3, [prepares[0], prepares[0]]))
     }
   }

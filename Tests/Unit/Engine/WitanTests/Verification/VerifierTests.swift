@@ -13,11 +13,11 @@ struct VerifierTests {
     block = network.block()
   }
 
-  private func rejection(of message: Message) -> Rejection? {
+  private func rejection(of message: Message) -> MessageError? {
     network.verifier.rejection(of: message)
   }
 
-  private func rejection(of request: Request) -> Rejection? {
+  private func rejection(of request: Request) -> MessageError? {
     rejection(of: .request(request))
   }
 
@@ -104,18 +104,18 @@ struct VerifierTests {
   @Test("Malformed frames are refused")
   func malformed() throws {
     let verifier = network.verifier
-    #expect(throws: Rejection.malformed(.truncated)) { try verifier.verify(frame: []) }
-    #expect(throws: Rejection.malformed(.unknownVersion(2))) {
+    #expect(throws: MessageError.malformed(.truncated)) { try verifier.verify(frame: []) }
+    #expect(throws: MessageError.malformed(.unknownVersion(2))) {
       try verifier.verify(frame: [2, 3])
     }
     for tag in [0, 14, 15, 21, 31, 33, 255] as [UInt8] {
-      #expect(throws: Rejection.malformed(.unknownTag(tag, of: "message"))) {
+      #expect(throws: MessageError.malformed(.unknownTag(tag, of: "message"))) {
         try verifier.verify(frame: [1, tag])
       }
     }
     let frame = Message.commit(network.vote(.commit, for: block.digest, by: 1)).encoded
     #expect(try verifier.verify(frame: frame).seat == Seat(1))
-    #expect(throws: Rejection.malformed(.trailingBytes(1))) {
+    #expect(throws: MessageError.malformed(.trailingBytes(1))) {
       try verifier.verify(frame: frame + [0])
     }
   }
@@ -135,7 +135,7 @@ struct VerifierTests {
 
   @Test("A proposal must match its block's height, proposer and epoch")
   func places() {
-    func rejection(_ block: Block, at sequence: SequenceNumber = 1) -> Rejection? {
+    func rejection(_ block: Block, at sequence: SequenceNumber = 1) -> MessageError? {
       self.rejection(
         of: .prePrepare(network.seal(.prePrepare, block, at: sequence, by: 0)))
     }
@@ -150,7 +150,7 @@ struct VerifierTests {
 
   @Test("A proposed or fetched block has each request once, signed by its client (F8, F12)")
   func requests() {
-    func rejection(_ requests: [Request]) -> Rejection? {
+    func rejection(_ requests: [Request]) -> MessageError? {
       self.rejection(of: .prePrepare(network.proposal(network.block(requests: requests))))
     }
     #expect(rejection([]) == nil)
@@ -173,7 +173,7 @@ struct VerifierTests {
     parameters.blockByteLimit = 2 * 256 + 3 * 64 + 8
     parameters.requestByteLimit = 256 + 2 * 64 + 5
     let network = try Network(parameters: parameters)
-    func rejection(_ operations: [[[UInt8]]]) -> Rejection? {
+    func rejection(_ operations: [[[UInt8]]]) -> MessageError? {
       let requests = operations.enumerated().map {
         network.request(UInt64($0), operations: $1)
       }
@@ -195,7 +195,7 @@ struct VerifierTests {
     func changed(
       client: PublicKey? = nil, number: UInt64? = nil, expiry: SequenceNumber? = nil,
       operations: [[UInt8]]? = nil, signature: Signature? = nil
-    ) -> Rejection? {
+    ) -> MessageError? {
       rejection(
         of: Request(
           client: client ?? right.client, number: number ?? right.number,
@@ -212,7 +212,7 @@ struct VerifierTests {
 
   @Test("A request that can't be decoded is refused in memory too")
   func unreadableRequests() {
-    let nothing = Rejection.malformed(.invalid("request without operations"))
+    let nothing = MessageError.malformed(.invalid("request without operations"))
     #expect(rejection(of: network.request(operations: [])) == nothing)
     #expect(rejection(of: network.request(operations: [[1], []])) == nothing)
     let many = Array(repeating: [UInt8(1)], count: Bounds.operations + 1)
@@ -226,14 +226,14 @@ struct VerifierTests {
       number: 1, mode: .fast, content: [1], signer: network.client(0), chain: network.chain)
     #expect(try network.verifier.verify(query).value == query)
     let other = try Network(name: "other").verifier
-    #expect(throws: Rejection.badClientSignature) { try other.verify(query) }
+    #expect(throws: MessageError.badClientSignature) { try other.verify(query) }
   }
 
   // MARK: Decisions
 
   @Test("A decision needs a quorum's commits for its block")
   func decisions() {
-    func rejection(_ decision: Decision) -> Rejection? {
+    func rejection(_ decision: Decision) -> MessageError? {
       self.rejection(of: .decision(network.seal(.decision, decision, by: 2)))
     }
     let certificate = network.committed(block.header)
@@ -252,11 +252,11 @@ struct VerifierTests {
 
   @Test("Only signed messages that no correct replica sends prove a fault")
   func blame() {
-    let proofs: [Rejection] = [
+    let proofs: [MessageError] = [
       .badCertificate(.leaderCountedTwice), .contradictory("x"), .overLimit("x"), .improper("x"),
       .badNewView("x"), .notLeader(1), .badClientSignature,
     ]
-    let others: [Rejection] = [
+    let others: [MessageError] = [
       .malformed(.truncated), .unknownEpoch(1), .notMember(1), .badSignature, .staleView,
       .badCertificate(.unknownEpoch(1)), .duplicate, .overQuota, .aboveWindow,
     ]

@@ -13,11 +13,11 @@ struct ViewChangeVerificationTests {
     blocks = network.blocks(4)
   }
 
-  private func rejection(of viewChange: ViewChange, verifier: Verifier? = nil) -> Rejection? {
+  private func rejection(of viewChange: ViewChange, verifier: Verifier? = nil) -> MessageError? {
     (verifier ?? network.verifier).rejection(of: .viewChange(viewChange))
   }
 
-  private func rejection(_ locks: [Lock], to view: View = 3) -> Rejection? {
+  private func rejection(_ locks: [Lock], to view: View = 3) -> MessageError? {
     rejection(of: network.viewChange(to: view, by: 2, locks: locks))
   }
 
@@ -46,7 +46,7 @@ struct ViewChangeVerificationTests {
   @Test("Locks have no gaps (F18; deviation from the null requests of OSDI §4.4)")
   func gaps() {
     let fork = network.blocks(2, fork: 1)
-    let broken = Rejection.contradictory("the order of locks")
+    let broken = MessageError.contradictory("the order of locks")
     #expect(rejection([network.lock(blocks[1])]) == broken)
     #expect(rejection([network.lock(blocks[0]), network.lock(blocks[2])]) == broken)
     #expect(rejection([network.lock(blocks[1]), network.lock(blocks[0])]) == broken)

@@ -70,7 +70,7 @@ struct OpenedJournalTests {
         let isOpen = entering[..<count].contains { if case .opened = $0 { true } else { false } }
         #expect(replica.view == 1)
         #expect((replica.phase == .active) == isOpen)
-        #expect(replica.invariantFault == nil)
+        #expect(replica.violatedInvariant == nil)
         if isOpen {
           #expect(replica.window[1].proposal != nil)
           #expect(try shown(recovery) == newView.body.viewChanges.count)
@@ -106,7 +106,7 @@ struct OpenedJournalTests {
       records.remove(at: lost)
       var replica = replica(Journal.Recovery(before + records))
       #expect(replica.view == 1 && replica.phase == .changingView)
-      #expect(replica.invariantFault == nil)
+      #expect(replica.violatedInvariant == nil)
       var effects = Effects()
       replica.start(at: cluster.moment, nonce: 1, into: &effects)
       let votes = effects.list.contains {

@@ -127,7 +127,7 @@ struct EventDatabaseTests {
     let first = try EventWriter(path: path, of: .rollup)
     first.write(events[...])
     first.flush()
-    let error = #expect(throws: Diagnostic.self) { try EventWriter(path: path, of: .rollup) }
+    let error = #expect(throws: WitanError.self) { try EventWriter(path: path, of: .rollup) }
     #expect(error?.problem == "another process is writing it")
     try first.finish()
     if ending == "sqlite" { #expect(try Array(EventLog(contentsOf: path)) == events) }
@@ -167,7 +167,7 @@ struct EventDatabaseTests {
       let database = try SQLite(path: path, isReadOnly: false)
       try database.run(change)
     }
-    let error = #expect(throws: Diagnostic.self) { try EventLog(contentsOf: path) }
+    let error = #expect(throws: WitanError.self) { try EventLog(contentsOf: path) }
     #expect(error?.problem.contains(complaint) ?? false, "\(error?.description ?? "")")
     #expect(error?.cause != .environment)
   }
@@ -196,7 +196,7 @@ struct EventDatabaseTests {
       let database = try SQLite(path: path, isReadOnly: false)
       for change in changes { try database.run(change) }
     }
-    let error = #expect(throws: Diagnostic.self) { try EventLog(contentsOf: path) }
+    let error = #expect(throws: WitanError.self) { try EventLog(contentsOf: path) }
     #expect(error?.problem == "it lacks the tables of events")
   }
 
@@ -242,7 +242,7 @@ struct EventDatabaseTests {
       let database = try SQLite(path: path, isReadOnly: false)
       try database.run("CREATE TABLE precious (number INTEGER)")
     }
-    let error = #expect(throws: Diagnostic.self) { try EventWriter(path: path, of: .rollup) }
+    let error = #expect(throws: WitanError.self) { try EventWriter(path: path, of: .rollup) }
     #expect(error?.problem == "it isn't a file of events")
     #expect(FileManager.default.fileExists(atPath: path))
     // A file of events can be replaced.

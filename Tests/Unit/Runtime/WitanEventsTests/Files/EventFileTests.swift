@@ -77,7 +77,7 @@ struct EventFileTests {
     let whole = try Data(contentsOf: URL(filePath: path))
     for share in [0.3, 0.7, 0.99] {
       try whole.prefix(Int(Double(whole.count) * share)).write(to: URL(filePath: path))
-      #expect(throws: Diagnostic.self) { try EventLog(contentsOf: path) }
+      #expect(throws: WitanError.self) { try EventLog(contentsOf: path) }
     }
   }
 
@@ -88,7 +88,7 @@ struct EventFileTests {
   ])
   func `other files are refused`(name: String, text: String?, complaint: String) throws {
     if let text { _ = try folder.write(text, to: name) }
-    let error = #expect(throws: Diagnostic.self) {
+    let error = #expect(throws: WitanError.self) {
       try EventLog(contentsOf: folder.path(name))
     }
     #expect(error?.description.contains(complaint) ?? false, "\(error?.description ?? "")")
@@ -130,7 +130,7 @@ struct EventFileTests {
   func `only files of events are overwritten`(format: EventFormat) throws {
     let campaign = "{\"campaign\":1,\"profile\":\"default\",\"shard\":1,\"shards\":1}\n"
     let night = try folder.write(campaign, to: "night.\(format.rawValue)")
-    let error = #expect(throws: Diagnostic.self) { try EventWriter(path: night, of: .rollup) }
+    let error = #expect(throws: WitanError.self) { try EventWriter(path: night, of: .rollup) }
     #expect(error?.problem == "it isn't a file of events")
     #expect(try String(contentsOfFile: night, encoding: .utf8) == campaign)
     for _ in 0..<2 { _ = try write([Event(.slotStart, at: 1)], to: "a.\(format.rawValue)") }
@@ -139,13 +139,13 @@ struct EventFileTests {
   @Test func `events that aren't in order are refused`() throws {
     let writer = try EventWriter(path: folder.path("order.csv"), of: .rollup)
     writer.write([Event(.slotStart, at: 2), Event(.slotStart, at: 1)][...])
-    #expect(throws: Diagnostic.self) { try writer.finish() }
+    #expect(throws: WitanError.self) { try writer.finish() }
   }
 
   @Test func `a writer refuses a kind that its catalogue lacks`() throws {
     let writer = try EventWriter(path: folder.path("foreign.csv"))
     writer.write([Event(.slotStart, at: 1)][...])
-    #expect(throws: Diagnostic.self) { try writer.finish() }
+    #expect(throws: WitanError.self) { try writer.finish() }
   }
 
   @Test func `the fields of a kind have different names`() {

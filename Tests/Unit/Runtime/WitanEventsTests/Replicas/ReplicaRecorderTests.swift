@@ -116,7 +116,7 @@ struct ReplicaRecorderTests {
     #expect(Set(RefusalReason.allCases.map(\.words)).count == RefusalReason.allCases.count)
     #expect(RefusalReason(.badSignature).words == "bad signature")
     // Rejections and events agree on which messages prove a fault.
-    for rejection in [.badSignature, .equivocation, .duplicate] as [Rejection] {
+    for rejection in [.badSignature, .equivocation, .duplicate] as [MessageError] {
       #expect(RefusalReason(rejection).provesFault == rejection.provesFault)
     }
   }

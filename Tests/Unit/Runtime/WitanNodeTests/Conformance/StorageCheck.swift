@@ -112,7 +112,7 @@
         storage.close()
         storage = try make(folder.path)
         if let problem = problem(of: storage, expected) {
-          throw Failure(check: "wrong data", "wrong data: after `close`, \(problem)")
+          throw PropertyError(check: "wrong data", "wrong data: after `close`, \(problem)")
         }
       }
       return during
@@ -149,7 +149,7 @@
         defer { storage.close() }
         guard let problem = problem(of: storage, expected) else { continue }
         let (cause, remedy) = loss.cause
-        throw Failure(
+        throw PropertyError(
           check: cause, "\(cause): if the power fails \(when) the last call, \(problem); \(remedy)")
       }
     }

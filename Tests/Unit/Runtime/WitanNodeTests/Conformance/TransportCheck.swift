@@ -79,7 +79,7 @@ private struct TransportCheck {
   private let log = Log()
   private var transports: [Int: any Transport] = [:]
   /// The frames that were sent, and the failure if one must not arrive.
-  private var sent: [Delivery: Failure?] = [:]
+  private var sent: [Delivery: PropertyError?] = [:]
 
   init(timeLimit: Duration, make: @escaping (TransportSetup) throws -> any Transport) throws {
     (self.timeLimit, self.make) = (timeLimit, make)
@@ -103,7 +103,7 @@ private struct TransportCheck {
         try send(frames)
         usleep(20_000)
         guard log.deliveries.withLock({ $0.isDisjoint(with: frames) }) else {
-          throw Failure(
+          throw PropertyError(
             check: "stop", "late frame: a frame was delivered after `stop` had returned")
         }
         try rejoin(replica)
@@ -140,7 +140,7 @@ private struct TransportCheck {
     transports.removeValue(forKey: replica)?.stop()
     // A transport may refuse to start with the wrong key.
     try? start(replica, key: keys[4])
-    let failure = Failure(
+    let failure = PropertyError(
       check: "impostor", "impostor: a frame was attributed to a member whose key the sender lacks")
     for round in 0..<10 {
       try send(frames([8], from: replica, to: (replica + 1 + round % 2) % 3, forbidden: failure))
@@ -151,7 +151,7 @@ private struct TransportCheck {
   }
 
   /// New frames. Their bytes differ from those of all others, and along each frame.
-  private mutating func frames(_ sizes: [Int], from: Int, to: Int, forbidden: Failure? = nil)
+  private mutating func frames(_ sizes: [Int], from: Int, to: Int, forbidden: PropertyError? = nil)
     -> [Delivery]
   {
     sizes.map { size in
@@ -169,7 +169,7 @@ private struct TransportCheck {
         .send(frames.map { OutgoingFrame($0.bytes, to: .replica($0.receiver), isBulk: isBulk) })
     }
     if time > timeLimit {
-      throw Failure(check: "wait", "blocked sender: `send` waited for \(time)")
+      throw PropertyError(check: "wait", "blocked sender: `send` waited for \(time)")
     }
   }
 
@@ -184,7 +184,7 @@ private struct TransportCheck {
       missing.removeAll(where: log.deliveries.withLock { $0 }.contains)
       guard let first = missing.first else { return }
       guard .now > end else { continue }
-      throw Failure(
+      throw PropertyError(
         check: "loss",
         "lost frame: \(first.bytes.count) bytes from \(first.sender) to \(first.receiver) were "
           + "repeated for \(timeLimit) and never arrived")
@@ -196,7 +196,7 @@ private struct TransportCheck {
       if let failure = sent[frame] ?? nil { throw failure }
       guard sent[frame] == nil else { continue }
       let cause = sent.keys.contains { $0.bytes == frame.bytes } ? "wrong address" : "changed frame"
-      throw Failure(
+      throw PropertyError(
         check: cause,
         "\(cause): \(frame.receiver) received \(frame.bytes.count) bytes that \(frame.sender) didn't send to it"
       )

@@ -44,7 +44,7 @@ private struct Historian {
     case 7:
       defer { system.limitCapacity(to: 1 << 40) }
       system.limitCapacity(to: system.files.values.joined().count + draw.integer(in: 0...4_000))
-      do { try sync() } catch is DiskFull {
+      do { try sync() } catch is DiskFullError {
         system.limitCapacity(to: 1 << 40)
         try sync()
       }
@@ -116,7 +116,7 @@ extension PowerFailureTests {
         do {
           try node.start()
           for _ in 0..<draw.integer(in: 0...24) { try node.step(&draw) }
-        } catch is MemoryFileSystem.Ended {}
+        } catch is MemoryFileSystem.ProcessEndedError {}
         node.system.end(afterCalls: .max)
         try node.copyFinishedFiles(removing: draw.chance(0.3))
         if draw.chance(0.6) { node.system.cutPower(&draw) }

@@ -42,7 +42,7 @@ final class FaultyStorage: NodeStorage {
   func page(_ digest: Digest) -> Page? { disk.page(digest) }
 
   func write(_ pages: [Page], deleting deleted: [Digest]) throws {
-    if isFullForPages.load(ordering: .relaxed) { throw DiskFull("the disk is full") }
+    if isFullForPages.load(ordering: .relaxed) { throw DiskFullError("the disk is full") }
     try disk.write(pages, deleting: deleted)
   }
 

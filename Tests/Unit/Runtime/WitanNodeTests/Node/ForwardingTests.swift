@@ -71,7 +71,7 @@ import WitanText
           timeout: .minutes(10), settings: ClientSettings(), log: { _, _ in }),
       ]
       for client in refused {
-        await #expect(throws: ClientFailure.notSent(.notListed)) { try await client.submit([9]) }
+        await #expect(throws: ClientError.notSent(.notListed)) { try await client.submit([9]) }
       }
       #expect(try await client(through: [0, 1], key: other).submit([1]).reply == [1])
       #expect(try await client(through: [2], key: network.keys[2]).submit([2]).reply == [1, 2])
@@ -110,7 +110,7 @@ import WitanText
     configuration.identity = 9
     configuration.address = Address(host: "127.0.0.1", port: 0)
     configuration.callsThrough = network.addresses.filter { $0.key == 2 }
-    #expect(throws: Diagnostic.self) { try Node(Guestbook(), configuration) }
+    #expect(throws: WitanError.self) { try Node(Guestbook(), configuration) }
     configuration.sources = exchange(&configuration.peers, with: [:])
     configuration.storage = DataFolder("\(network.folder)/follower")
     let follower = try Node(Guestbook(), configuration)
@@ -140,6 +140,6 @@ import WitanText
 
   @Test(arguments: ["", "10", "10.1", "localhost", "10.0.0.0/33", "10.0.0.0/", "::/129", "abcd"])
   func `a list refuses what is neither a key nor an address`(text: String) {
-    #expect(throws: Diagnostic.self) { try ListedClient(text) }
+    #expect(throws: WitanError.self) { try ListedClient(text) }
   }
 }

@@ -53,7 +53,7 @@ private struct Visitor: NodeAgent {
   }
 
   private func refusal(of configuration: NodeConfiguration) async -> String {
-    let error = await #expect(throws: Diagnostic.self) {
+    let error = await #expect(throws: WitanError.self) {
       try await Node(Guestbook(), configuration).run()
     }
     return error?.problem ?? ""
@@ -201,16 +201,16 @@ private struct Visitor: NodeAgent {
     let network = try NodeFixture(1)
     let folder = DataFolder("\(network.folder)/r0")
     var configuration = try network.configuration(of: 0)
-    #expect(throws: Diagnostic.self) { try folder.backUp(to: "\(network.folder)/early") }
+    #expect(throws: WitanError.self) { try folder.backUp(to: "\(network.folder)/early") }
     try await network.run { client, nodes in
       _ = try await client.read(Guestbook.text, provedAfter: client.submit([1]).block)
       #expect(folder.isInUse)
       #expect(await refusal(of: configuration).contains("another process"))
-      await #expect(throws: Diagnostic.self) { try await nodes[0].run() }
+      await #expect(throws: WitanError.self) { try await nodes[0].run() }
     }
     #expect(!folder.isInUse)
-    #expect(throws: Diagnostic.self) { try DataFolder.create(folder.path) }
-    #expect(throws: Diagnostic.self) { try folder.backUp(to: network.folder) }
+    #expect(throws: WitanError.self) { try DataFolder.create(folder.path) }
+    #expect(throws: WitanError.self) { try folder.backUp(to: network.folder) }
 
     _ = try folder.backUp(to: "\(network.folder)/backup")
     try DataFolder.create("\(network.folder)/new")
@@ -220,7 +220,7 @@ private struct Visitor: NodeAgent {
     }
     configuration.storage = folder
     try File(folder.file("journal"), O_WRONLY).write([1], at: 1_030)
-    #expect(throws: Diagnostic.self) { try folder.readWholeJournal() }
+    #expect(throws: WitanError.self) { try folder.readWholeJournal() }
     chmod(folder.path, 0o777)
     #expect(await refusal(of: configuration).contains("other users can write"))
   }
@@ -248,7 +248,7 @@ private struct Visitor: NodeAgent {
     let network = try NodeFixture(1)
     #expect(try DiskProbe.syncTimes(in: network.folder, count: 3).count { $0 > 0 } == 3)
     #expect(try FileManager.default.contentsOfDirectory(atPath: network.folder) == ["r0"])
-    #expect(throws: Diagnostic.self) { try DiskProbe.syncTimes(in: "/nowhere", count: 1) }
+    #expect(throws: WitanError.self) { try DiskProbe.syncTimes(in: "/nowhere", count: 1) }
   }
 
   @Test(arguments: [true, false])

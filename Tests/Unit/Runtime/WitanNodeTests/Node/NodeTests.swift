@@ -46,7 +46,7 @@ struct NodeTests {
         })
       await #expect(throws: Locked.self) { try await client.submit([1]) }
       device.withLock { $0 = .broken }
-      await #expect(throws: Diagnostic.self) { try await client.submit([2]) }
+      await #expect(throws: WitanError.self) { try await client.submit([2]) }
       device.withLock { $0 = .working }
       #expect(try await client.submit([3]).reply == [3])
       #expect(try await client.approve(.restrict(true)) == .adopted)
@@ -82,13 +82,13 @@ struct NodeTests {
       try #require(Ed25519.SecretKey.random())
     }
     var others = [try ApplicationClient<Guestbook>(key: keys[0], sharing: first)]
-    #expect(throws: Diagnostic.self) {
+    #expect(throws: WitanError.self) {
       try ApplicationClient<Guestbook>(key: keys[0], sharing: first)
     }
     others += try keys.dropFirst(2).map {
       try ApplicationClient<Guestbook>(key: $0, sharing: first)
     }
-    #expect(throws: Diagnostic.self) {
+    #expect(throws: WitanError.self) {
       try ApplicationClient<Guestbook>(key: keys[1], sharing: first)
     }
     others.removeFirst()
@@ -142,7 +142,7 @@ struct NodeTests {
       #expect(throws: Never.self) { try light.verify(Receipt(decoding: receipt.encoded)) }
       let other = try NodeFixture(4)
       var stranger = LightClient(genesis: other.genesis, timeOfDay: 0)
-      #expect(throws: LightClient.Fault.self) { try stranger.verify(receipt) }
+      #expect(throws: LightClient.VerificationError.self) { try stranger.verify(receipt) }
     }
   }
 
@@ -153,7 +153,7 @@ struct NodeTests {
     let call = Task { try await client.submit([1]) }
     try await Task.sleep(for: .milliseconds(50))
     call.cancel()
-    await #expect(throws: ClientFailure.notSent(.abandoned)) { try await call.value }
+    await #expect(throws: ClientError.notSent(.abandoned)) { try await call.value }
   }
 
   // Red if a failed write is tried again, or the node goes on without it.
@@ -167,16 +167,16 @@ struct NodeTests {
     let run = Task { try await node.run() }
     let client = try network.client()
     _ = try await client.submit([1])
-    storage.fault.withLock { $0 = DiskFull("the disk is full") }
+    storage.fault.withLock { $0 = DiskFullError("the disk is full") }
     let call = Task { try await client.submit([2]) }
     while !node.status.isDiskFull { try await Task.sleep(for: .milliseconds(10)) }
     storage.fault.withLock { $0 = nil }
     #expect(try await call.value.reply == [1, 2])
-    storage.fault.withLock { $0 = Diagnostic("the sync failed", remedy: "replace the disk") }
+    storage.fault.withLock { $0 = WitanError("the sync failed", remedy: "replace the disk") }
     let last = Task { try await client.submit([3]) }
-    await #expect(throws: Diagnostic.self) { try await run.value }
+    await #expect(throws: WitanError.self) { try await run.value }
     last.cancel()
-    await #expect(throws: ClientFailure.self) { try await last.value }
+    await #expect(throws: ClientError.self) { try await last.value }
   }
 
   @Test("A checkpoint waits until there is space for its pages")
@@ -202,11 +202,11 @@ struct NodeTests {
   func impossible() throws {
     let network = try NodeFixture(1)
     var configuration = try network.configuration(of: 0)
-    #expect(throws: Diagnostic.self) {
+    #expect(throws: WitanError.self) {
       try Node<Guestbook>(from: Deployment(Guestbook(), state: StateMap()), configuration)
     }
     configuration.key = try #require(Ed25519.SecretKey.random())
-    #expect(throws: Diagnostic.self) { try Node(Guestbook(), configuration) }
+    #expect(throws: WitanError.self) { try Node(Guestbook(), configuration) }
   }
 
   @Test("Nodes and clients that know one member find the others", arguments: [0, 3] as [ReplicaID])
@@ -226,8 +226,8 @@ struct NodeTests {
 
   @Test("A sync that fails for lack of space isn't repeated")
   func failedSync() {
-    #expect(File.failure("write", "journal", ENOSPC) is DiskFull)
-    #expect(File.failure("sync", "journal", ENOSPC) is Diagnostic)
+    #expect(File.failure("write", "journal", ENOSPC) is DiskFullError)
+    #expect(File.failure("sync", "journal", ENOSPC) is WitanError)
   }
 
   @Test("A node keeps its journal although its state is missing and its archive is damaged")
@@ -271,7 +271,7 @@ struct NodeTests {
         messages.withLock { $0.append(text) }
       }
       // Each member is asked in turn, and has no certified state yet.
-      await #expect(throws: ClientFailure.self) {
+      await #expect(throws: ClientError.self) {
         try await client.read(Guestbook.text, provedAfter: 1)
       }
       #expect(messages.withLock { $0 }.filter { $0.hasPrefix("ignored") } == [])
@@ -391,9 +391,9 @@ struct NodeTests {
     var checksum: [UInt8] = []
     let key = SHA256.hash([UInt8](repeating: 0, count: 40))
     header.withUnsafeBytes { Poly1305.appendTag(of: $0, key: key, to: &checksum) }
-    #expect(throws: Diagnostic.self) { try reopen(with: header + checksum) }
+    #expect(throws: WitanError.self) { try reopen(with: header + checksum) }
     chmod(folder.path, 0o777)
-    #expect(throws: Diagnostic.self) { try reopen(with: older) }
+    #expect(throws: WitanError.self) { try reopen(with: older) }
     withExtendedLifetime(network) {}
   }
 
@@ -404,7 +404,7 @@ struct NodeTests {
     var configuration =
       try isSameNetwork ? network.configuration(of: 0) : NodeFixture(4).configuration(of: 1)
     configuration.storage = DataFolder("\(network.folder)/r1")
-    let error = await #expect(throws: Diagnostic.self) {
+    let error = await #expect(throws: WitanError.self) {
       try await Node(Guestbook(), configuration).run()
     }
     #expect(error?.problem.hasSuffix(isSameNetwork ? "replica" : "network") == true)
@@ -414,7 +414,7 @@ struct NodeTests {
   func backlog() async throws {
     let network = try NodeFixture(4)
     let storage = FaultyStorage(DataFolder("\(network.folder)/r3"))
-    storage.fault.withLock { $0 = DiskFull("the disk is full") }
+    storage.fault.withLock { $0 = DiskFullError("the disk is full") }
     let full = network.addresses[3]
     try await network.run(adjusting: { if $0.address == full { $0.storage = storage } }) {
       client, nodes in

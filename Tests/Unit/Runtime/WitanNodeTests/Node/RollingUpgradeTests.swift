@@ -128,7 +128,7 @@ private struct Closing<Former: ReplicatedApplication>: ReplicatedApplication {
       for _ in 0..<6 {
         let client = try client(First.self)
         group.addTask {
-          await #expect(throws: ClientFailure.declined(reason: "")) {
+          await #expect(throws: ClientError.declined(reason: "")) {
             while try await client.submit(false).reply == 1 {}
           }
         }
@@ -165,7 +165,9 @@ private struct Closing<Former: ReplicatedApplication>: ReplicatedApplication {
     // A program without the former type refuses the old state, and leaves it as it is.
     while await new.statuses(within: .seconds(2))[2]?["stable"]?.unsigned ?? 0 == 0 {}
     try await install(Shop(former: NoApplication()), on: 2)
-    await #expect(throws: Outdated.formerRevision(1)) { try await self.running[2]?.value }
+    await #expect(throws: OutdatedProgramError.formerRevision(1)) {
+      try await self.running[2]?.value
+    }
 
     try await install(next, on: 2, 3)
     #expect(try await new.approve(.upgrade(toRevision: 2)) == .adopted)
@@ -184,12 +186,12 @@ private struct Closing<Former: ReplicatedApplication>: ReplicatedApplication {
     }
     #expect(try await old.submit(.price(item: 3, euros: 1)).reply == .done)
 
-    let replaced = await #expect(throws: ClientFailure.self) {
+    let replaced = await #expect(throws: ClientError.self) {
       try await old.submit(.price(item: 3, euros: 2))
     }
     guard case .unreadableReply(_, let block) = replaced else { throw replaced ?? .unknown }
     #expect(try await old.read(prices[3], provedAfter: block) == 200)
-    await #expect(throws: ClientFailure.unreadableRefusal([0xA0])) {
+    await #expect(throws: ClientError.unreadableRefusal([0xA0])) {
       try await old.submit(.price(item: 3, euros: 0))
     }
     var events: [FirstShop.Event?] = []

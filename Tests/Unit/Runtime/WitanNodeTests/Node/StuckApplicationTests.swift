@@ -53,7 +53,7 @@ struct StuckApplicationTests {
       lines.enter { $0 }.contains(
         "the application is stuck in block 1, sender \(sender): hold(floor: 3)"))
     running.cancel()
-    await #expect(throws: Diagnostic.self) { try await running.value }
+    await #expect(throws: WitanError.self) { try await running.value }
   }
 
   @Test(.sweep) func `a command that traps is named`() async throws {

@@ -11,8 +11,8 @@ import WitanTestSupport
       let client = try ApplicationClient<Guestbook>(
         genesis: earlier.genesis, peers: network.addresses, key: earlier.administrator,
         timeout: .minutes(10))
-      await #expect(throws: ClientFailure.notSent(.otherNetwork)) { try await client.submit([1]) }
-      await #expect(throws: ClientFailure.notSent(.otherNetwork)) {
+      await #expect(throws: ClientError.notSent(.otherNetwork)) { try await client.submit([1]) }
+      await #expect(throws: ClientError.notSent(.otherNetwork)) {
         try await client.read(Guestbook.text)
       }
     }
@@ -25,7 +25,7 @@ import WitanTestSupport
     try await other.run { [peers] _, _ in
       let client = try ApplicationClient<Guestbook>(
         genesis: network.genesis, peers: peers, key: network.administrator, timeout: .seconds(2))
-      await #expect(throws: ClientFailure.notSent(.abandoned)) { try await client.submit([1]) }
+      await #expect(throws: ClientError.notSent(.abandoned)) { try await client.submit([1]) }
     }
   }
 

@@ -205,7 +205,7 @@ private enum Damage: CaseIterable { case leaf, longValue, systemRoot, list, miss
     _ = try folder.backUp(to: target)
     try network.inflict(damage, on: folder)
 
-    let error = #expect(throws: Diagnostic.self) { try folder.backUp(to: target + "2") }
+    let error = #expect(throws: WitanError.self) { try folder.backUp(to: target + "2") }
     #expect(error?.cause == .damage)
     #expect(try File.names(in: target + "2").isEmpty)
     #expect(try folder.repairState(from: [folder]).check.problem != nil)
@@ -217,7 +217,7 @@ private enum Damage: CaseIterable { case leaf, longValue, systemRoot, list, miss
     try await network.run { nodes in
       try await network.until { nodes[0].status.lastScrub != nil }
       #expect(nodes[0].status.damagedPages == 0)
-      #expect(throws: Diagnostic.self) { try folder.repairState(from: [DataFolder(target)]) }
+      #expect(throws: WitanError.self) { try folder.repairState(from: [DataFolder(target)]) }
     }
   }
 }

@@ -91,7 +91,7 @@ struct PowerFailureTests {
       if draw.chance(0.1) {
         system.limitCapacity(to: system.files.values.joined().count + draw.integer(in: 0...4_000))
       }
-      do { try call() } catch is DiskFull {
+      do { try call() } catch is DiskFullError {
         system.limitCapacity(to: 1 << 40)
         try call()
       }
@@ -126,7 +126,7 @@ struct PowerFailureTests {
         do {
           try machine.start()
           for _ in 0..<draw.integer(in: 0...12) { try machine.write(&draw) }
-        } catch is MemoryFileSystem.Ended {}
+        } catch is MemoryFileSystem.ProcessEndedError {}
         if draw.chance(0.6) { machine.cutPower(&draw) }
         machine.system.end(afterCalls: .max)
         try machine.checkOtherFiles()

@@ -114,18 +114,18 @@ struct RecordFileTests {
       }
       _ = try sample.read(bytes)
       bytes[draw.integer(in: 2 * Self.sector...end)] ^= 1 << UInt8(draw.integer(in: 0...7))
-      #expect(throws: Diagnostic.self) { try sample.read(bytes) }
+      #expect(throws: WitanError.self) { try sample.read(bytes) }
       // Both headers, or a length that no write leaves.
       bytes = sample.bytes
       for index in [0, Self.sector] { bytes[index] ^= 1 }
       for damaged in [bytes, sample.bytes.dropLast(), Array(sample.bytes.prefix(Self.sector))] {
-        #expect(throws: Diagnostic.self) { try sample.read(damaged) }
+        #expect(throws: WitanError.self) { try sample.read(damaged) }
       }
       // A sector that was synced before the last batch was written.
       bytes = sample.bytes
       let start = draw.integer(in: 2...sample.lastBatch / Self.sector - 1) * Self.sector
       for index in start..<start + Self.sector { bytes[index] = 0 }
-      #expect(throws: Diagnostic.self) { try sample.read(bytes) }
+      #expect(throws: WitanError.self) { try sample.read(bytes) }
     }
   }
 }

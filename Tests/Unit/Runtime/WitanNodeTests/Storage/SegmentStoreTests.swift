@@ -54,9 +54,9 @@ struct SegmentStoreTests {
           for _ in 0..<20 {
             history.system.limitCapacity(
               to: draw.chance(0.1) ? draw.integer(in: 0...8_000) : 1 << 40)
-            do { try history.write(&draw) } catch is DiskFull {}
+            do { try history.write(&draw) } catch is DiskFullError {}
           }
-        } catch is MemoryFileSystem.Ended {} catch is DiskFull {}
+        } catch is MemoryFileSystem.ProcessEndedError {} catch is DiskFullError {}
         if draw.chance(0.6) { history.system.cutPower(&draw) }
 
         history.system.end(afterCalls: .max)
@@ -127,7 +127,7 @@ struct SegmentStoreTests {
     try store.write([Self.pages[0]], deleting: [])
     for calls in [1, .max] {
       system.end(afterCalls: calls)
-      #expect(throws: MemoryFileSystem.Ended.self) {
+      #expect(throws: MemoryFileSystem.ProcessEndedError.self) {
         try store.write([Self.pages[1]], deleting: [])
       }
     }

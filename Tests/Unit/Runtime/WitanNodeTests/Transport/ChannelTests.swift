@@ -99,7 +99,7 @@ struct ChannelTests {
     var pair = try Pair()
     let session = (ofServer ? pair.server : pair.client).session
     #expect(SSL_ctrl(session, SSL_CTRL_CHAIN_CERT, 1, .init(SSL_get_certificate(session))) == 1)
-    #expect(throws: ConnectionFailure.self) { try pair.exchange(&draw) }
+    #expect(throws: ConnectionError.self) { try pair.exchange(&draw) }
     #expect((ofServer ? pair.client : pair.server).peer == nil)
   }
 
@@ -137,7 +137,7 @@ struct ChannelTests {
   func stranger(hasCertificate: Bool) throws {
     var draw = Draw(seed: 3)
     var pair = try Pair(clientKey: hasCertificate ? Keys.stranger : nil)
-    #expect(throws: ConnectionFailure.self) { try pair.exchange(&draw) }
+    #expect(throws: ConnectionError.self) { try pair.exchange(&draw) }
     #expect(!pair.server.isOpen)
   }
 
@@ -145,7 +145,7 @@ struct ChannelTests {
   func impostor() throws {
     var draw = Draw(seed: 4)
     var pair = try Pair(serverKey: Keys.stranger)
-    #expect(throws: ConnectionFailure.self) { try pair.exchange(&draw) }
+    #expect(throws: ConnectionError.self) { try pair.exchange(&draw) }
     #expect(!pair.client.isOpen)
   }
 
@@ -153,7 +153,7 @@ struct ChannelTests {
   func otherNetwork() throws {
     var draw = Draw(seed: 5)
     var pair = try Pair(chains: (.zero, SHA256.hash([1])))
-    #expect(throws: ConnectionFailure.self) { try pair.exchange(&draw) }
+    #expect(throws: ConnectionError.self) { try pair.exchange(&draw) }
   }
 
   @Test("A frame above the limit ends the connection")
@@ -161,7 +161,7 @@ struct ChannelTests {
     var draw = Draw(seed: 6)
     var pair = try Pair(frameLimit: 1_000)
     _ = pair.client.send([UInt8](repeating: 0, count: 1_001))
-    #expect(throws: ConnectionFailure.self) { try pair.exchange(&draw) }
+    #expect(throws: ConnectionError.self) { try pair.exchange(&draw) }
   }
 
   @Test("A long handshake in tiny records is ended early")
@@ -169,7 +169,7 @@ struct ChannelTests {
     let pair = try Pair()
     let hello: [UInt8] = [1, 1, 0, 0] + Array(repeating: 0, count: 2_000)
     let records: [UInt8] = hello.flatMap { [22, 3, 1, 0, 1] + [$0] }
-    #expect(throws: ConnectionFailure("its handshake is too long")) {
+    #expect(throws: ConnectionError("its handshake is too long")) {
       try records.withUnsafeBytes { try pair.server.receive($0) }
     }
   }
@@ -191,7 +191,7 @@ struct ChannelTests {
     #expect(pair.received == [[1]])
     update(times: 1_000)
     let flood = Pair.output(of: pair.client)
-    #expect(throws: ConnectionFailure.self) {
+    #expect(throws: ConnectionError.self) {
       try flood.withUnsafeBytes { try pair.server.receive($0) }
     }
     #expect(pair.server.records == 3, "the others aren't handled")

@@ -19,7 +19,7 @@ struct LiarTests {
       writer.write(epoch)
     }
 
-    init(from reader: inout ByteReader) throws(Malformed) {
+    init(from reader: inout ByteReader) throws(FormatError) {
       view = try reader.read()
       digests = try reader.readArray("digests", limit: 9, minimumSize: 32)
       epoch = try reader.readOptional("epoch")
@@ -64,7 +64,7 @@ struct LiarTests {
         ).broken != nil
       else { continue }
       objections += 1
-      #expect(throws: Rejection.self) { try host.verifier.verify(message, from: 0) }
+      #expect(throws: MessageError.self) { try host.verifier.verify(message, from: 0) }
     }
     #expect(objections > 0)
   }

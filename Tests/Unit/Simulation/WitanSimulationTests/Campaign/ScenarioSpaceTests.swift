@@ -18,12 +18,12 @@ struct ScenarioSpaceTests {
   }
 
   @Test func `impossible constraints are refused`() {
-    let error = #expect(throws: Diagnostic.self) { try ScenarioSpace(replicas: 10, faulty: 4) }
+    let error = #expect(throws: WitanError.self) { try ScenarioSpace(replicas: 10, faulty: 4) }
     #expect(error?.description.contains("10 replicas can't tolerate 4 faulty ones") == true)
-    #expect(throws: Diagnostic.self) { try ScenarioSpace(replicas: 3) }
-    #expect(throws: Diagnostic.self) { try ScenarioSpace(faulty: -1) }
-    #expect(throws: Diagnostic.self) { try ScenarioSpace(loss: 0...1) }
-    #expect(throws: Diagnostic.self) { try ScenarioSpace(.forks, replicas: 4) }
+    #expect(throws: WitanError.self) { try ScenarioSpace(replicas: 3) }
+    #expect(throws: WitanError.self) { try ScenarioSpace(faulty: -1) }
+    #expect(throws: WitanError.self) { try ScenarioSpace(loss: 0...1) }
+    #expect(throws: WitanError.self) { try ScenarioSpace(.forks, replicas: 4) }
   }
 
   @Test func `a failing property reports a shrunk scenario`() {

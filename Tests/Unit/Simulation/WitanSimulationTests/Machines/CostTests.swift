@@ -25,7 +25,7 @@ struct CostTests {
     #expect(try Scenario(parsing: "costs verify:2ms").costs.sign == Costs.measured.sign)
     #expect(try Scenario(parsing: "costs free") == Scenario())
     for invalid in ["costs cheap", "costs sign:2s", "costs sign", "cores 2"] {
-      #expect(throws: Diagnostic.self) { try Scenario(parsing: invalid) }
+      #expect(throws: WitanError.self) { try Scenario(parsing: invalid) }
     }
   }
 

@@ -104,7 +104,7 @@ struct DiskTests {
       var draw = Draw(seed: seed)
       let isFlipped = disk.flipBit(&draw)
       #expect(isFlipped)
-      #expect(throws: Disk.Damage.self) { try disk.records() }
+      #expect(throws: Disk.DamageError.self) { try disk.records() }
     }
   }
 

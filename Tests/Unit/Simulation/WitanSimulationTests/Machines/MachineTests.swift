@@ -64,7 +64,7 @@ struct MachineTests {
     machine.host.flushJournal()
     machine.run(at: machine.clock.moment(at: run.cluster.now))
     var watch = JournalWatch()
-    let faults = watch.faults(
+    let faults = watch.problems(
       ofWriting: isLost ? [] : machine.disk.journal, isWhole: true, by: &machine.host,
       repliedUpTo: 0
     )

@@ -155,7 +155,7 @@ struct ScenarioTextTests {
     ("blocks 3\ncheckpoint 64\nwindow 100", 2), ("checkpoint 4\nwindow 8\nhorizon 6", 3),
   ])
   func `invalid parameters are reported at their statement`(text: String, line: Int) {
-    let error = #expect(throws: Diagnostic.self) { try Scenario(parsing: text) }
+    let error = #expect(throws: WitanError.self) { try Scenario(parsing: text) }
     #expect(error?.location?.line == line)
   }
 

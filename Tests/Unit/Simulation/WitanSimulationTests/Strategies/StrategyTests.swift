@@ -58,7 +58,7 @@ struct StrategyTests {
     ("omit all on 0 towards leaders", "did you mean leader?"), ("omitt all on 0", "omit?"),
   ])
   func `an invalid rule is explained`(rule: String, remedy: String) {
-    let error = #expect(throws: Diagnostic.self) { try Scenario(parsing: "adversary \(rule)") }
+    let error = #expect(throws: WitanError.self) { try Scenario(parsing: "adversary \(rule)") }
     #expect(error?.remedy.contains(remedy) == true, "\(String(describing: error))")
   }
 

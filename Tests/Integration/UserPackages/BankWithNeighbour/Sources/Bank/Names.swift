@@ -6,7 +6,7 @@ import WitanProgram
 /// Compiles only if none of these names is ambiguous.
 typealias Names = (
   Request, Response, Client, Storage, Digest, Parameters, View, SHA256, Counter, LogHandler,
-  Responder, Timer, Host, Diagnostic, PublicKey
+  Responder, Timer, Host, WitanError, PublicKey
 )
 
 func makeWebApplication() -> Application { Application() }

@@ -1,10 +1,10 @@
 import WitanFoundation
 
 /// The disk has no space for the data. Nothing was changed.
-public struct DiskFull: Error, CustomStringConvertible {
+public struct DiskFullError: Error, CustomStringConvertible {
   public let description: String
 
   public init(_ description: String) { self.description = description }
 }
 
-extension DiskFull: DescribedError {}
+extension DiskFullError: DescribedError {}

@@ -1,5 +1,5 @@
 /// The reason why bytes can't be decoded.
-public enum Malformed: Error, Hashable, Sendable, CustomStringConvertible {
+public enum FormatError: Error, Hashable, Sendable, CustomStringConvertible {
   case truncated
   case trailingBytes(Int)
   /// The version of the format isn't supported.
@@ -12,7 +12,7 @@ public enum Malformed: Error, Hashable, Sendable, CustomStringConvertible {
   /// The value isn't valid.
   case invalid(StaticName)
   /// The genesis or its members aren't valid.
-  case impossible(ImpossibleGenesis)
+  case impossible(GenesisError)
 
   public var description: String {
     switch self {
@@ -24,7 +24,7 @@ public enum Malformed: Error, Hashable, Sendable, CustomStringConvertible {
     case .tooLong(let name, let count, let limit): "\(count) \(name) exceed the limit of \(limit)"
     case .notCanonical(let name): "\(name) isn't in canonical form"
     case .invalid(let name): "\(name) isn't valid"
-    case .impossible(let fault): fault.description
+    case .impossible(let error): error.description
     }
   }
 }

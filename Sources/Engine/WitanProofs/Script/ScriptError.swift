@@ -1,5 +1,5 @@
 /// The reason why a script isn't accepted, with its position.
-public struct ScriptRefusal: Error, Hashable, Sendable {
+public struct ScriptError: Error, Hashable, Sendable {
   public let reason: Reason
   /// The line, counted from 1.
   public let line: Int
@@ -97,11 +97,11 @@ public struct ScriptRefusal: Error, Hashable, Sendable {
   }
 }
 
-extension ScriptRefusal: CustomStringConvertible {
+extension ScriptError: CustomStringConvertible {
   public var description: String { "line \(line), column \(column): \(reason)" }
 }
 
-extension ScriptRefusal.Reason: CustomStringConvertible {
+extension ScriptError.Reason: CustomStringConvertible {
   public var description: String {
     switch self {
     case .tooLong(let count): "\(count) bytes exceed the limit of \(ScriptBounds.bytes)"

@@ -1,6 +1,6 @@
 /// The rule that a call violated. A refused call changes nothing. Raw values are part of the format
 /// of receipts and events.
-public enum ContractRefusal: UInt8, Error, Codable, CaseIterable, CustomStringConvertible {
+public enum ContractError: UInt8, Error, Codable, CaseIterable, CustomStringConvertible {
   // The pending chain
   case notNextNumber = 1
   case slotNotAfterTip = 2

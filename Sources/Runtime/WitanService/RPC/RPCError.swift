@@ -2,7 +2,7 @@ import WitanFoundation
 import WitanText
 
 /// An error response of JSON-RPC.
-public struct RPCFailure: Error, Hashable, Sendable, CustomStringConvertible {
+public struct RPCError: Error, Hashable, Sendable, CustomStringConvertible {
   /// A code of the specification, or one from -32099 to -32000.
   public let code: Int
   /// The specification's text for the code.
@@ -20,29 +20,29 @@ public struct RPCFailure: Error, Hashable, Sendable, CustomStringConvertible {
 
   public var description: String { "\(message): \(detail)" }
 
-  package static func unreadable(_ detail: String) -> RPCFailure {
-    RPCFailure(code: -32_700, message: "Parse error", detail: detail)
+  package static func unreadable(_ detail: String) -> RPCError {
+    RPCError(code: -32_700, message: "Parse error", detail: detail)
   }
 
-  package static func invalid(_ detail: String) -> RPCFailure {
-    RPCFailure(code: -32_600, message: "Invalid Request", detail: detail)
+  package static func invalid(_ detail: String) -> RPCError {
+    RPCError(code: -32_600, message: "Invalid Request", detail: detail)
   }
 
-  package static func unknown(_ method: String, among names: [String]) -> RPCFailure {
+  package static func unknown(_ method: String, among names: [String]) -> RPCError {
     // Limits how much of the input is repeated.
     let known = names.joined(separator: ", ")
-    return RPCFailure(
+    return RPCError(
       code: -32_601, message: "Method not found",
       detail: "there is no method \(JSON.string(String(method.prefix(64))).text), but \(known)")
   }
 
-  public static func parameters(_ detail: String) -> RPCFailure {
-    RPCFailure(code: -32_602, message: "Invalid params", detail: detail)
+  public static func parameters(_ detail: String) -> RPCError {
+    RPCError(code: -32_602, message: "Invalid params", detail: detail)
   }
 
   /// The responses to a batch exceed the limit.
-  package static let tooLarge = RPCFailure(
+  package static let tooLarge = RPCError(
     code: -32_000, message: "Answer too large", detail: "ask for less in one batch")
 }
 
-extension RPCFailure: DescribedError {}
+extension RPCError: DescribedError {}

@@ -1,7 +1,7 @@
 import CWitanSystem
 import WitanText
 
-extension Diagnostic {
+extension WitanError {
   /// A file that has another writer.
   package init(busy file: String) {
     self.init(

@@ -1,7 +1,7 @@
 /// The reason why a proof isn't accepted.
-public enum Unproved: Error, Hashable, Sendable, CustomStringConvertible {
+public enum MerkleProofError: Error, Hashable, Sendable, CustomStringConvertible {
   case noProof
-  case malformed(Malformed)
+  case malformed(FormatError)
   /// A page that the answer depends on is missing, or the query has no provable answer.
   case incomplete
   /// The certified state gives another answer.
@@ -10,7 +10,7 @@ public enum Unproved: Error, Hashable, Sendable, CustomStringConvertible {
   public var description: String {
     switch self {
     case .noProof: "there is no proof"
-    case .malformed(let fault): "the proof can't be read: \(fault)"
+    case .malformed(let error): "the proof can't be read: \(error)"
     case .incomplete: "the proof doesn't contain the part of the state that is asked for"
     case .otherAnswer: "the certified state gives another answer"
     }

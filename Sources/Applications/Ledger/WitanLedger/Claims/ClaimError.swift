@@ -1,9 +1,9 @@
 import Witan
 
 /// The reason why a claim, and any block that contains it, is invalid.
-public enum ClaimFault: Error, Hashable, Sendable, CustomStringConvertible {
+public enum ClaimError: Error, Hashable, Sendable, CustomStringConvertible {
   /// The claim can't be decoded.
-  case malformed(Malformed)
+  case malformed(FormatError)
   /// The signature of this key is missing or wrong.
   case unsigned(PublicKey)
   /// The claim's budget of solver steps exceeds the limit for a single claim.
@@ -17,7 +17,7 @@ public enum ClaimFault: Error, Hashable, Sendable, CustomStringConvertible {
 
   public var description: String {
     switch self {
-    case .malformed(let fault): "it can't be read: \(fault)"
+    case .malformed(let error): "it can't be read: \(error)"
     case .unsigned(let key): "the signature of \(key.short)… is missing or wrong"
     case .budget(let budget, let limit): "its budget is \(budget); at most \(limit) is allowed"
     case .repeated(let index): "it is the same as claim \(index)"

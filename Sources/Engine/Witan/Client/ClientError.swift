@@ -1,5 +1,5 @@
 /// The reason why a client has no result. ``effect`` says whether it is safe to call again.
-public enum ClientFailure: Error, Hashable, Sendable, CustomStringConvertible {
+public enum ClientError: Error, Hashable, Sendable, CustomStringConvertible {
   /// The client has sent nothing that could be executed.
   case notSent(Objection)
   /// A claim of the command is false or malformed. The reason contains the counterexample, if there
@@ -52,7 +52,7 @@ public enum ClientFailure: Error, Hashable, Sendable, CustomStringConvertible {
   }
 }
 
-extension ClientFailure {
+extension ClientError {
   /// What is known about the command of a failed call.
   public enum Effect: Hashable, Sendable {
     /// The command has taken effect. Don't submit it again.

@@ -2,10 +2,10 @@
 /// limits. It uses the sender's share of the `Inbox`. If no correct replica sends such a message,
 /// it also reduces the sender's allowance: the amount of answers that the sender may request.
 @_documentation(visibility: internal)
-public enum Rejection: Error, Hashable, Sendable, CustomStringConvertible {
+public enum MessageError: Error, Hashable, Sendable, CustomStringConvertible {
   // Reasons for which the `Verifier` refuses an input.
 
-  case malformed(Malformed)
+  case malformed(FormatError)
   case unknownEpoch(Epoch)
   /// The signer isn't a member of the epoch that it names.
   case notMember(ReplicaID)
@@ -13,7 +13,7 @@ public enum Rejection: Error, Hashable, Sendable, CustomStringConvertible {
   case badClientSignature
   /// Only the leader of the view may send this message, and the signer isn't that leader.
   case notLeader(ReplicaID)
-  case badCertificate(CertificateFault)
+  case badCertificate(CertificateError)
   /// The parts of the message contradict each other.
   case contradictory(StaticName)
   /// The message is valid, but no correct replica sends it.
@@ -76,13 +76,13 @@ public enum Rejection: Error, Hashable, Sendable, CustomStringConvertible {
 
   public var description: String {
     switch self {
-    case .malformed(let fault): "malformed: \(fault)"
+    case .malformed(let error): "malformed: \(error)"
     case .unknownEpoch(let epoch): "the members of epoch \(epoch) aren't known here"
     case .notMember(let id): "\(id) isn't a member of that epoch"
     case .badSignature: "the signature isn't the signer's"
     case .badClientSignature: "a request isn't signed by its client"
     case .notLeader(let id): "\(id) doesn't lead that view"
-    case .badCertificate(let fault): "invalid certificate: \(fault)"
+    case .badCertificate(let error): "invalid certificate: \(error)"
     case .contradictory(let name): "\(name) contradicts the rest of the message"
     case .improper(let name): "no correct replica sends \(name)"
     case .overLimit(let name): "over the network's limit: \(name)"

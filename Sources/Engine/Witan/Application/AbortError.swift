@@ -1,5 +1,5 @@
 /// An error of a command or read, other than the application's own refusal. Nothing was changed.
-public enum Aborted: Error, Hashable, Codable, CustomStringConvertible {
+public enum AbortError: Error, Hashable, Codable, CustomStringConvertible {
   /// The replicas can't decode the command or query.
   case malformed
   /// The command or query has a field or enumeration case with this name that the revision in

@@ -1,5 +1,5 @@
 /// An error from the solver.
-public enum SolverFault: Error, Hashable, Sendable, CustomStringConvertible {
+public enum SolverError: Error, Hashable, Sendable, CustomStringConvertible {
   /// The text for the solver contains a sort error or an unknown name. `line` is the line of the
   /// error in the script, if that is known.
   case illFormed(String, line: Int?)

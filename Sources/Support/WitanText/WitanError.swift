@@ -1,5 +1,5 @@
 /// An error message: the problem, its place, and how to correct it.
-public struct Diagnostic: Error, Hashable, Sendable {
+public struct WitanError: Error, Hashable, Sendable {
   public struct Location: Hashable, Sendable {
     /// The path as the caller gave it.
     public var file: String?
@@ -53,19 +53,19 @@ public struct Diagnostic: Error, Hashable, Sendable {
 
   package static func environment(
     _ problem: String, remedy: String, at location: Location? = nil
-  ) -> Diagnostic {
-    var diagnostic = Diagnostic(problem, remedy: remedy, at: location)
+  ) -> WitanError {
+    var diagnostic = WitanError(problem, remedy: remedy, at: location)
     diagnostic.cause = .environment
     return diagnostic
   }
 }
 
-extension Diagnostic: CustomStringConvertible {
+extension WitanError: CustomStringConvertible {
   /// `crash.scenario:3:6: 'BLOK' isn't a statement; did you mean blocks?`
   public var description: String { "\(location.map { "\($0): " } ?? "")\(problem); \(remedy)" }
 }
 
-extension Diagnostic.Location: CustomStringConvertible {
+extension WitanError.Location: CustomStringConvertible {
   /// `crash.scenario:3:6`, or `line 3, column 6`.
   public var description: String {
     guard let file else {
@@ -77,7 +77,7 @@ extension Diagnostic.Location: CustomStringConvertible {
   }
 }
 
-extension Diagnostic {
+extension WitanError {
   /// A problem with a file, or with one of its lines.
   package init(
     _ file: String, line: Int? = nil, problem: String, remedy: String, cause: Cause = .input

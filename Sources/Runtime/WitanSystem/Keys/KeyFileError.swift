@@ -4,7 +4,7 @@ import Witan
 extension KeyFile {
   /// The reason why a key file wasn't written or read. Descriptions contain a remedy and never the
   /// secret.
-  public enum Failure: Error, Equatable, Sendable {
+  public enum KeyFileError: Error, Equatable, Sendable {
     case exists(path: String)
     /// The path isn't a regular file.
     case notRegular(path: String)
@@ -24,7 +24,7 @@ extension KeyFile {
   }
 }
 
-extension KeyFile.Failure: CustomStringConvertible {
+extension KeyFile.KeyFileError: CustomStringConvertible {
   public var description: String {
     switch self {
     case .exists(let path):

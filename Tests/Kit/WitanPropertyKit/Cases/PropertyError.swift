@@ -1,7 +1,7 @@
 import Testing
 
 /// The failure of a case.
-public struct Failure: Error, Hashable, Sendable, Codable, CustomStringConvertible {
+public struct PropertyError: Error, Hashable, Sendable, Codable, CustomStringConvertible {
   public enum Kind: String, Hashable, Sendable, Codable {
     case expectation
     case error
@@ -25,7 +25,7 @@ public struct Failure: Error, Hashable, Sendable, Codable, CustomStringConvertib
   public var place: SourceLocation?
 
   /// Compares kind and identity. Messages may contain drawn values.
-  public static func == (one: Failure, other: Failure) -> Bool {
+  public static func == (one: PropertyError, other: PropertyError) -> Bool {
     one.kind == other.kind && one.identity == other.identity
   }
 
@@ -37,7 +37,7 @@ public struct Failure: Error, Hashable, Sendable, Codable, CustomStringConvertib
   public var description: String { message }
 }
 
-extension Failure {
+extension PropertyError {
   /// The failure of a named check.
   package init(check: String, _ message: String) {
     self.init(kind: .expectation, identity: check, message: message)
@@ -51,7 +51,7 @@ extension Failure {
 
   /// Errors of the same type, and for enumerations of the same case, are the same failure.
   init(_ error: any Error) {
-    if let failure = error as? Failure {
+    if let failure = error as? PropertyError {
       self = failure
       return
     }
@@ -94,18 +94,18 @@ extension Failure {
 public func expect(
   _ condition: Bool, _ message: @autoclosure () -> String = "expectation not met",
   sourceLocation: SourceLocation = #_sourceLocation
-) throws(Failure) {
-  if !condition { throw Failure(expectation: message(), at: sourceLocation) }
+) throws(PropertyError) {
+  if !condition { throw PropertyError(expectation: message(), at: sourceLocation) }
 }
 
 /// Fails the case unless two values are equal.
 public func expectEqual<Value: Equatable>(
   _ one: Value, _ other: Value, _ message: @autoclosure () -> String = "",
   sourceLocation: SourceLocation = #_sourceLocation
-) throws(Failure) {
+) throws(PropertyError) {
   guard one != other else { return }
   let text = message()
-  throw Failure(
+  throw PropertyError(
     expectation: "\(swiftLiteral(one)) != \(swiftLiteral(other))"
       + (text.isEmpty ? "" : ": \(text)"),
     at: sourceLocation)

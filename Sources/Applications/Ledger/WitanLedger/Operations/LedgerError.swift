@@ -1,7 +1,7 @@
 import Witan
 
 /// The reason why an operation was refused. Raw values are part of the receipt format.
-public enum LedgerRefusal: UInt8, Error, Codable, CaseIterable, CustomStringConvertible {
+public enum LedgerError: UInt8, Error, Codable, CaseIterable, CustomStringConvertible {
   case malformed = 1
   case insufficient = 2
   case overflow = 3
@@ -81,20 +81,20 @@ public enum LedgerReceipt: Hashable, Sendable {
   /// All operations were executed.
   case done
   /// No operation was executed, because this one was refused.
-  case refused(LedgerRefusal, operation: Int)
+  case refused(LedgerError, operation: Int)
 
   /// Decodes a reply; nil if it is malformed.
   public init?(_ bytes: [UInt8]) {
     guard let results = try? CallResult.all(in: bytes), let last = results.last else { return nil }
     do {
-      _ = try last.get(or: LedgerRefusal.self) as Done
+      _ = try last.get(or: LedgerError.self) as Done
       self = .done
-    } catch { self = .refused(LedgerRefusal(error), operation: results.count - 1) }
+    } catch { self = .refused(LedgerError(error), operation: results.count - 1) }
   }
 }
 
-extension LedgerRefusal {
+extension LedgerError {
   init(_ error: any Error) {
-    self = error as? Self ?? (error as? Aborted == .malformed ? .malformed : .unreadable)
+    self = error as? Self ?? (error as? AbortError == .malformed ? .malformed : .unreadable)
   }
 }
