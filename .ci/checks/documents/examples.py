@@ -14,7 +14,7 @@ from pathlib import Path
 
 TOP = Path(__file__).resolve().parents[3]
 # These serve, or calculate for minutes. They pass if they haven't failed after some seconds.
-LONG = r"^witan (dashboard|cluster|node run|prove(?! --without)|campaign (?!merge)|experiment absence|rollup (stress|fernet|validator|prover)|client .*(watch|load))"
+LONG = r"^witan (dashboard|cluster|node run|prove-protocol(?! --without)|campaign (?!merge)|experiment absence|rollup (stress|fernet|validator|prover)|client .*(watch|load))"
 # The examples that show a fork, and its exit code.
 FORKS, FORK = r"--faulty 2|--twins 2|campaign shrink", 3
 
@@ -32,7 +32,7 @@ def checked(line):
     if "history rehearse" in line:
         # The store has only one revision.
         return f"{{ {line} 2>&1 || true; }} | grep 'no revision after'"
-    if "prove --without" in line:
+    if "prove-protocol --without" in line:
         # The proof is meant to fail without the rule.
         return f"{{ {line} || true; }} | grep 'breaks the invariant'"
     return f"{line} || [[ $? -eq {FORK} ]]" if re.search(FORKS, line) else line

@@ -204,7 +204,7 @@ def stall(network):
     """Transfers don't wait for solvers that are busy with slow claims."""
     honest, attackers = network.user(), [network.user() for _ in NODES]
     requests = [user.prepare([slow() for _ in range(scaled(10))], scaled(10), 1_000)[0] for user in attackers]
-    solving = json.loads(witan("judge", "--json", saved(slow())).stdout)["wallMillis"] / 1e3
+    solving = json.loads(witan("prove-claims", "--json", saved(slow())).stdout)["wallMillis"] / 1e3
     honest.transfer()
     suspected = suspicions()
     with repeating(honest.transfer) as waits:
@@ -225,7 +225,7 @@ def strangers(network):
     attackers = [network.user(f"127.0.1.{number + 1}") for number in range(8)]
     endless = [user.prepare([slow(40) for _ in range(30)], 1, 1_000) for user in attackers]
     requests = iter(light.prepare([typical(4) for _ in range(400)], 1, 10_000))
-    steps = json.loads(witan("judge", "--json", saved(script := typical(512)), "--budget", "10000000").stdout)["resources"]
+    steps = json.loads(witan("prove-claims", "--json", saved(script := typical(512)), "--budget", "10000000").stdout)["resources"]
     [demanding] = patient.prepare([script], 1, steps * 21 // 20)
     light.send(next(requests))
     with ThreadPoolExecutor(len(attackers)) as pool:
@@ -250,10 +250,10 @@ def rate(network):
         scripts = {user: [typical(bits) for _ in range(scaled(count))] for user in users}
         requests = {user: user.prepare(own, 5) for user, own in scripts.items()}
         files = [saved(script) for own in scripts.values() for script in own]
-        # One node may still be judging what the quorum has decided.
+        # One node may still be checking what the quorum has decided.
         time.sleep(2 * SCALE)
         start = time.monotonic()
-        witan("judge", *files)
+        witan("prove-claims", *files)
         alone, start = (time.monotonic() - start) * len(NODES), time.monotonic()
         require(not any(together(lambda user: any(map(user.send, requests[user])), users)), "a claim was refused")
         return alone / len(files), (time.monotonic() - start) / len(files)
@@ -270,9 +270,9 @@ def stakes():
     return [float(validator["stake"]) for validator in rpc(0, "ledger_getRewards")["validators"]]
 
 def mixed(network):
-    """Three versions of Z3 judge claims whose budgets are enough for all, some or none of them."""
-    def judged(file, library, budget):
-        done = subprocess.run([WITAN, "judge", "--json", "--budget", str(budget), file], env={"LD_PRELOAD": library}, capture_output=True)
+    """Three versions of Z3 check claims whose budgets are enough for all, some or none of them."""
+    def ruling(file, library, budget):
+        done = subprocess.run([WITAN, "prove-claims", "--json", "--budget", str(budget), file], env={"LD_PRELOAD": library}, capture_output=True)
         return json.loads(done.stdout)
     def attempt(case):
         user, script, budget, provers = case
@@ -289,9 +289,9 @@ def mixed(network):
         network.start(node, "--solver", library)
     for bits in 11, 12, 14, 16:
         file = saved(script := typical(bits))
-        steps = sorted({judged(file, library, 10**6)["resources"] for library in set(libraries)})
+        steps = sorted({ruling(file, library, 10**6)["resources"] for library in set(libraries)})
         for budget in [steps[0] // 2, *(count + 2 for count in steps)]:
-            provers = sum(judged(file, library, budget)["verdict"] == "proved" for library in libraries)
+            provers = sum(ruling(file, library, budget)["verdict"] == "proved" for library in libraries)
             cases.append((network.user(), script, budget, provers))
     suspected = suspicions()
     answers, counts = together(attempt, cases), sorted(case[3] for case in cases)

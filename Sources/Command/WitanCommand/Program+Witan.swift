@@ -21,8 +21,8 @@ extension Program {
       ReportCommand.command(in: .witan),
       DashboardCommand.command,
       EventsCommand.command,
-      JudgeCommand.command,
-      ProveCommand.command,
+      ProveClaimsCommand.command,
+      ProveProtocolCommand.command,
       NewCommand.command,
     ]
       + BuiltInNetwork.commands(

@@ -1,6 +1,6 @@
 import CWitanSodium
 
-/// Ed25519 (RFC 8032) from libsodium, with strict verification: all replicas judge a signature
+/// Ed25519 (RFC 8032) from libsodium, with strict verification: all replicas treat a signature
 /// alike, and only its signer can turn one valid signature into another.
 ///
 /// Verification rejects a scalar S that isn't reduced modulo the group order, and a public key or

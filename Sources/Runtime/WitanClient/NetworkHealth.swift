@@ -50,8 +50,8 @@ package struct NetworkHealth: Sendable {
   /// The number of further members that may fail, or nil without a quorum.
   package private(set) var toleratedFailures: Int?
 
-  /// Members that are convicted, are behind or can't judge claims keep the network running. But they
-  /// have failed already.
+  /// Members that are convicted, are behind or can't check claims keep the network running. But
+  /// they have failed already.
   package init(
     of members: Membership, reports: [ReplicaID: Report], convicted: [ReplicaID] = [],
     withoutSolver: [ReplicaID] = []

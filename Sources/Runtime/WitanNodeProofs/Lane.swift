@@ -4,7 +4,7 @@ import Witan
 import WitanNode
 import WitanProofs
 
-/// A thread's place in the pool: judges one claim at a time, in this process or by a worker process
+/// A thread's place in the pool: checks one claim at a time, in this process or by a worker process
 /// that is replaced when it dies.
 final class Lane: Sendable {
   /// The part that other threads access.
@@ -27,10 +27,10 @@ final class Lane: Sendable {
   /// The current worker process.
   var worker: Int32? { state.withLock { $0.worker } }
 
-  /// Judges claims until the queue is closed.
+  /// Checks claims until the queue is closed.
   func serve(_ queue: JobQueue) {
     switch isolation {
-    case .none: judge(queue)
+    case .none: solveJobs(from: queue)
     case .processes(let executable, let arguments, let environment):
       serve(
         queue,
@@ -39,16 +39,16 @@ final class Lane: Sendable {
     }
   }
 
-  /// Judges claims on this thread. The solver needs 17 MiB for each claim; the memory is kept for
+  /// Checks claims on this thread. The solver needs 17 MiB for each claim; the memory is kept for
   /// the next one, and released when the lane is idle.
-  private func judge(_ queue: JobQueue) {
-    var judge = PreparedJudge()
+  private func solveJobs(from queue: JobQueue) {
+    var solver = PreparedSolver()
     func rest() {
-      judge.rest()
+      solver.rest()
       FreedMemory.giveBack()
     }
-    while let job = queue.next(whenEmpty: { judge.prepare() }, whenIdle: rest) {
-      job.completion(job.question.answer(by: &judge))
+    while let job = queue.next(whenEmpty: { solver.prepare() }, whenIdle: rest) {
+      job.completion(job.question.answer(by: &solver))
     }
     rest()
   }

@@ -5,15 +5,15 @@ import Witan
 import WitanNode
 import WitanProofs
 
-/// A worker pool that judges claims on all cores.
+/// A worker pool that checks claims on all cores.
 ///
 /// A claim that crashes the solver, exhausts its memory or hangs only affects its own worker: the
 /// claim is rejected with that reason, and the worker is replaced. Since a process can be killed
 /// for other reasons, the claim is first tried again on a new worker.
 ///
-/// Use ``rulings(on:)`` where blocking is acceptable, and ``judge(_:then:)`` otherwise.
-public final class ProofPool: Adjudicator {
-  /// The place where claims are judged.
+/// Use ``rulings(on:)`` where blocking is acceptable, and ``solve(_:then:)`` otherwise.
+public final class ProofPool: ClaimSolver {
+  /// The place where claims are checked.
   public enum Isolation: Sendable {
     /// Worker processes of any program that speaks their protocol.
     case processes(executable: String, arguments: [String], environment: [String] = [])
@@ -55,28 +55,28 @@ public final class ProofPool: Adjudicator {
     for thread in threads.withLock({ $0 }) { thread.join() }
   }
 
-  /// The reason why a trivial claim isn't proved, or nil. Blocks until it is judged.
+  /// The reason why a trivial claim isn't proved, or nil. Blocks until it is checked.
   public func findProblem() -> String? {
     ProofWorker.trial.flatMap { rulings(on: [$0])[0].outcome.reason }
   }
 
-  /// The version of Z3 that judges this pool's claims. Blocks like ``findProblem()``.
+  /// The version of Z3 that checks this pool's claims. Blocks like ``findProblem()``.
   package func findVersion() -> SolverVersion {
     ProofWorker.trial.map { measuredRulings(on: [$0])[0].solver } ?? .loaded
   }
 
-  /// The number of claims that are judged at the same time.
+  /// The number of claims that are checked at the same time.
   public var width: Int { lanes.count }
 
-  /// The rulings on claims, in order. Blocks until all are judged.
+  /// The rulings on claims, in order. Blocks until all are checked.
   public func rulings(on claims: [Claim]) -> [Ruling] {
     measuredRulings(on: claims).map(\.ruling)
   }
 
-  /// The rulings with their duration. Blocks until all are judged.
+  /// The rulings with their duration. Blocks until all are checked.
   public func measuredRulings(on claims: [Claim]) -> [MeasuredRuling] {
     let outcome = ConditionLock<[MeasuredRuling]?>(nil)
-    judge(claims) { measuredRulings in outcome.enter { $0 = measuredRulings }
+    solve(claims) { measuredRulings in outcome.enter { $0 = measuredRulings }
     }
     return outcome.wait { $0 }
   }
@@ -84,12 +84,12 @@ public final class ProofPool: Adjudicator {
   /// The current worker processes.
   var workers: [Int32] { lanes.compactMap(\.worker) }
 
-  /// Judges claims in the background, and calls `completion` on a thread of the pool. When the pool is
-  /// released, unfinished claims are rejected.
-  public func judge(
+  /// Checks claims in the background, and calls `completion` on a thread of the pool. When the pool
+  /// is released, unfinished claims are rejected.
+  public func solve(
     _ claims: [Claim], then completion: @escaping @Sendable ([MeasuredRuling]) -> Void
   ) {
-    judge(claims, isShort: false, then: completion)
+    solve(claims, isShort: false, then: completion)
   }
 
   /// Does a host's job in the background, within the job's time limit, and calls `report` with the
@@ -98,10 +98,10 @@ public final class ProofPool: Adjudicator {
     guard let claim = job.claim as? Claim else {
       return report(job.finished(with: Ruling(.rejected(.unavailable("it isn't a claim for Z3")))))
     }
-    judge([claim], isShort: job.isShort) { report(job.finished(with: $0[0].ruling)) }
+    solve([claim], isShort: job.isShort) { report(job.finished(with: $0[0].ruling)) }
   }
 
-  func judge(
+  func solve(
     _ claims: [Claim], isShort: Bool,
     then completion: @escaping @Sendable ([MeasuredRuling]) -> Void
   ) {

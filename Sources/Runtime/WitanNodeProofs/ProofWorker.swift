@@ -8,7 +8,7 @@ import WitanProofs
 @_cdecl("witan_serve_claims")
 @usableFromInline func serveClaims() { ProofWorker.serve() }
 
-/// A process that judges untrusted claims: it reads claims from a socket and writes rulings to it,
+/// A process that checks untrusted claims: it reads claims from a socket and writes rulings to it,
 /// and can do nothing else.
 enum ProofWorker {
   /// The variable of the environment that asks for the self-test. It names the library, or is empty
@@ -38,7 +38,7 @@ enum ProofWorker {
     witan_keep_freed_memory(true)
     SolverContext.limitMemory(megabytes: Limit.solverMegabytes)
     // Load and initialise everything before the restrictions apply.
-    if let trial { _ = Judge().ruling(on: trial) }
+    if let trial { _ = Z3Solver().ruling(on: trial) }
     let mismatch = prepareForNode()
     // The size of the main thread's stack depends on `ulimit -s`, and rulings must not.
     let isConfined = ConditionLock(false)
@@ -65,7 +65,7 @@ enum ProofWorker {
   private static func answer(on socket: Int32, unless mismatch: String?) -> Never {
     // A filter of system calls applies to one thread.
     witan_confine(Limit.addressBytes)
-    var judge = PreparedJudge()
+    var solver = PreparedSolver()
     while let bytes = try? WorkerFrame.receive(from: socket),
       let command = try? WorkerCommand(decoding: bytes)
     {
@@ -76,7 +76,7 @@ enum ProofWorker {
         if question.isShort { witan_set_processor_timer(UInt(SolverJob.shortTime.rawValue)) }
         let measuredRuling =
           mismatch.map { MeasuredRuling(Ruling(.rejected(.unavailable($0)))) }
-          ?? question.answer(by: &judge)
+          ?? question.answer(by: &solver)
         if question.isShort { witan_set_processor_timer(0) }
         guard (try? WorkerFrame.send(measuredRuling, to: socket)) != nil else { witan_exit(0) }
         // The solver's state is undefined after it ran out of memory.
@@ -84,9 +84,9 @@ enum ProofWorker {
       case .prepare:
         // Preparation doesn't count towards the next claim.
         witan_limit_processor(Limit.preparationSeconds)
-        judge.prepare()
+        solver.prepare()
       case .rest:
-        judge.rest()
+        solver.rest()
         FreedMemory.giveBack()
       }
     }

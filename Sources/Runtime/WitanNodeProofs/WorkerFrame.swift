@@ -24,14 +24,14 @@ struct WorkerQuestion: Canonical, Sendable {
     claim = try Claim(from: &reader)
   }
 
-  func answer(by judge: inout PreparedJudge) -> MeasuredRuling {
+  func answer(by solver: inout PreparedSolver) -> MeasuredRuling {
     let start = SystemClock.uptime
-    return MeasuredRuling(judge.ruling(on: claim), wallTime: Duration(SystemClock.uptime - start))
+    return MeasuredRuling(solver.ruling(on: claim), wallTime: Duration(SystemClock.uptime - start))
   }
 }
 
 enum WorkerCommand: Canonical, Sendable {
-  /// Judges a claim and responds.
+  /// Checks a claim and responds.
   case answer(WorkerQuestion)
   /// Prepares a solver context for the next claim.
   case prepare

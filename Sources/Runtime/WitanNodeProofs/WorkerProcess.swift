@@ -13,7 +13,7 @@ struct WorkerProcess: ~Copyable {
 
   let id: Int32
   private let socket: Int32
-  /// The number of claims that it has judged.
+  /// The number of claims that it has checked.
   private(set) var count = 0
 
   /// Nil if the system refuses to start a process.

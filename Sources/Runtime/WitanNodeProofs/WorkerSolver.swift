@@ -3,7 +3,7 @@ import Witan
 import WitanNode
 import WitanProofs
 
-/// Has a pool of workers judge a node's claims.
+/// Has a pool of workers check a node's claims.
 final class WorkerSolver: NodeSolver {
   private let pool: ProofPool
 
@@ -35,7 +35,7 @@ final class WorkerSolver: NodeSolver {
   }
 }
 
-extension Claim: JudgedByWorkers {
+extension Claim: SolvedByWorkers {
   package static func makeSolver(
     for configuration: NodeConfiguration
   ) throws(WitanError) -> any NodeSolver {

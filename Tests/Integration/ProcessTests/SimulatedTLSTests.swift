@@ -68,7 +68,7 @@ struct SimulatedTLSTests {
   }
 
   private func run(_ faults: String, over channels: Channels?) throws -> Run {
-    let scenario = try Scenario(parsing: "application store\njudge none\n\(faults)")
+    let scenario = try Scenario(parsing: "application store\nsolver none\n\(faults)")
     var run = try Run(scenario)
     run.cluster.connect(over: channels)
     run.run(until: scenario.limit)

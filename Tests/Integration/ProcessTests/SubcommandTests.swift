@@ -106,8 +106,8 @@ import WitanText
 
   /// The commands that only simulate or compute. The other suites run them in this process.
   private static let withoutNodes: Set = [
-    "simulate", "campaign", "replay", "experiment", "report", "dashboard", "events", "judge",
-    "prove", "new", "help", "completions", "rollup fernet", "rollup stress",
+    "simulate", "campaign", "replay", "experiment", "report", "dashboard", "events", "prove-claims",
+    "prove-protocol", "new", "help", "completions", "rollup fernet", "rollup stress",
   ]
 
   private static let functions = #"""

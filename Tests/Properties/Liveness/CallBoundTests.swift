@@ -11,13 +11,13 @@ extension LivenessTests {
       let attack = Attack(&draw)
       draw.record(attack.scenario.description)
       let calls = try attack.run()
-      let judged = calls.filter { $0.timeout >= attack.bound }
-      for call in judged where !call.hasSucceeded || call.time > attack.bound {
+      let patient = calls.filter { $0.timeout >= attack.bound }
+      for call in patient where !call.hasSucceeded || call.time > attack.bound {
         Issue.record("the bound is \(attack.bound), but \(call)")
         break
       }
-      let longest = judged.map(\.time).max() ?? 0
-      draw.cover(atLeast: 0.5, "a time-out allowed for the bound", when: !judged.isEmpty)
+      let longest = patient.map(\.time).max() ?? 0
+      draw.cover(atLeast: 0.5, "a time-out allowed for the bound", when: !patient.isEmpty)
       draw.cover(
         atLeast: 0.2, "a call took longer than a turn",
         when: longest > attack.scenario.viewTimeout * 4)
@@ -73,7 +73,7 @@ private struct Attack {
     scenario.delivery = draw.chance(0.2) ? .inbox : .direct
     if draw.chance(0.3) { scenario.certificationDelay = 0 }
     if draw.chance(0.2) {
-      scenario.judge = .simulated
+      scenario.solver = .simulated
       claimTime = .milliseconds(draw.integer(in: 1...100))
     }
     if draw.chance(0.3) {

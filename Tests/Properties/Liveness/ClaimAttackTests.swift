@@ -4,7 +4,7 @@ import WitanDraw
 import WitanSimulation
 import WitanTesting
 
-/// The promises of `Documentation/Build/Claims.md`, "How a network judges claims".
+/// The promises of `Documentation/Build/Claims.md`, "How a network checks claims".
 extension LivenessTests {
   @Test(.cases(6)) func `writes and honest claims go on while faulty members attack with claims`() {
     property { draw in
@@ -66,7 +66,7 @@ extension Scenario {
   static func withClaims(_ draw: inout Draw) -> Scenario {
     var scenario = Scenario()
     scenario.seed = 1 + draw.choice(upTo: 999_999)
-    scenario.judge = .simulated
+    scenario.solver = .simulated
     // Leave room for statements that are dated back.
     scenario.origin.time = .hours(1)
     scenario.cores = draw.pick([2, 2, 4]) ?? 2

@@ -54,7 +54,7 @@ struct MonitoringTests {
   private static func ledger(_ draw: inout Draw) -> Scenario {
     var scenario = Scenario()
     scenario.application = .ledger
-    scenario.judge = .simulated
+    scenario.solver = .simulated
     scenario.blocks = draw.integer(in: 4...7)
     scenario.operations = draw.integer(in: 1...4)
     scenario.clients = draw.integer(in: 1...3)

@@ -30,13 +30,13 @@ struct ProofTests {
       draw.cover(atLeast: 0.3, "one isn't", when: !isValid)
       try expectEqual(application.verdict(on: application.block(requests)) == .valid, isValid)
       if isValid {
-        try expectEqual(Set(application.adjudicator.asked), Set(claims.map(\.claim)))
+        try expectEqual(Set(application.solver.asked), Set(claims.map(\.claim)))
       }
     }
   }
 
   /// Pigeonhole problems, which get harder with each pigeon.
-  private static let crowds = Result { try (2...5).map { Judge().ruling(on: try pigeons($0)) } }
+  private static let crowds = Result { try (2...5).map { Z3Solver().ruling(on: try pigeons($0)) } }
 
   /// Requirement P4.
   @Test(.cases(100)) func `difficulty grows with the solver's work`() {
@@ -92,7 +92,7 @@ struct ProofTests {
       var proofs: [FalseVote] = []
       if draw.chance(0.5) { proofs += watch.record(vote).map { [$0] } ?? [] }
       if application.verdict(on: block) != .valid {
-        proofs += watch.refuse(block, application.examiner, asking: application.adjudicator)
+        proofs += watch.refuse(block, application.examiner, asking: application.solver)
       }
       if proofs.isEmpty { proofs += watch.record(vote).map { [$0] } ?? [] }
       try expectEqual(proofs.map(\.culprit), isFalse ? [ReplicaID(voter)] : [])
@@ -145,7 +145,7 @@ struct ProofTests {
 
   /// Requirements P23 and P30.
   @Test(.cases(100))
-  func `no proof without all its signatures is judged, let alone voted for`() {
+  func `no proof without all its signatures is checked, let alone voted for`() {
     property { draw in
       var application = try ClaimApplication()
       let chosen = draw.integer(in: 0...4)
@@ -176,7 +176,7 @@ struct ProofTests {
         }
       try expectEqual(isAdmitted, isSigned)
       try expectEqual(application.verdict(on: application.block([request])) == .valid, isSigned)
-      try expectEqual(application.adjudicator.asked.isEmpty, !isSigned)
+      try expectEqual(application.solver.asked.isEmpty, !isSigned)
     }
   }
 
@@ -221,7 +221,7 @@ struct ProofTests {
     property { draw in
       let isValid = draw.chance(0.5)
       let block = try draw(.proofBlocks(valid: isValid))
-      try expectEqual(block.claims.allSatisfy { $0.judgeInThisProcess().isProved }, isValid)
+      try expectEqual(block.claims.allSatisfy { $0.solveInThisProcess().isProved }, isValid)
       let (transition, ruling) = try (draw(.transitions(conserving: isValid)), draw(.rulings))
       try expectEqual((try? transition.check(on: .zero)) != nil, isValid)
       try expectEqual(try Ruling(decoding: ruling.encoded), ruling)

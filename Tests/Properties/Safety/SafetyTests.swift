@@ -82,8 +82,8 @@ import WitanProofs
       let block = try draw(.proofBlocks())
       let trial = try draw.trial(of: .scenarios(replicas: 4, in: .proving(block)))
       let decided = Set(trial.blocks.flatMap { ProofBlock($0.block, of: ClaimLog()).claims })
-      draw.cover(atLeast: 0.5, "Z3 judged all claims", when: decided.isSuperset(of: block.claims))
-      #expect(decided.allSatisfy { $0.judgeInThisProcess().isProved })
+      draw.cover(atLeast: 0.5, "Z3 checked all claims", when: decided.isSuperset(of: block.claims))
+      #expect(decided.allSatisfy { $0.solveInThisProcess().isProved })
     }
   }
 

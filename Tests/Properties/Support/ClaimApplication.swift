@@ -5,11 +5,11 @@ import WitanProofs
 
 @testable import Witan
 
-/// A replica's application that checks claims, with an adjudicator that rules as a claim's title
+/// A replica's application that checks claims, with a solver that rules as a claim's title
 /// says and records its claims.
 struct ClaimApplication {
   /// Rules as the claim's title says: an outcome and the resources used.
-  final class ScriptedAdjudicator: Adjudicator {
+  final class ScriptedSolver: ClaimSolver {
     private let cases = Mutex<[Claim]>([])
 
     /// The claims received, in order.
@@ -35,7 +35,7 @@ struct ClaimApplication {
   }
 
   let authority = SimulatedAuthority(seed: 11)
-  let adjudicator = ScriptedAdjudicator()
+  let solver = ScriptedSolver()
   let genesis: Genesis
   let examiner: BlockExaminer
   var host: HostedApplication
@@ -102,15 +102,15 @@ struct ClaimApplication {
     }
   }
 
-  /// The response to a question, once the adjudicator has judged the claims that it waits for.
+  /// The response to a question, once the solver has checked the claims that it waits for.
   @discardableResult
   mutating func respond(to question: Question) -> Response? {
     if let response = host.respond(to: question) { return response }
     while let run = host.claims.nextJob(), let claim = run.claim as? Claim {
-      host.claims.finish(run, with: adjudicator.rulings(on: [claim])[0])
-      if let again = host.nextJudged() { return host.respond(to: again) }
+      host.claims.finish(run, with: solver.rulings(on: [claim])[0])
+      if let again = host.nextSolvedQuestion() { return host.respond(to: again) }
     }
-    return host.nextJudged().flatMap { host.respond(to: $0) }
+    return host.nextSolvedQuestion().flatMap { host.respond(to: $0) }
   }
 
   /// The application's verdict on a block.

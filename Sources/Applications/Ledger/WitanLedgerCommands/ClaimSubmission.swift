@@ -110,7 +110,7 @@ struct ClaimSubmission {
     let trial = try ClaimTrial(
       under: parameters, budget: own.budget, by: signer, chain: client.genesis.digest)
     let findings = try trial.results(
-      of: own.paths, judgingAfter: own.isUnchecked ? nil : own.search, output)
+      of: own.paths, solvingAfter: own.isUnchecked ? nil : own.search, output)
     var names: [Digest: String] = [:]
     for (name, result) in findings {
       switch result {

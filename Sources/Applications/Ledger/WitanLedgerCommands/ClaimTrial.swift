@@ -19,7 +19,7 @@ struct ClaimTrial {
   private let chain: Digest
   private let pool = ProofPool(lanes: nil)
 
-  /// The number of claims that are judged between two updates of the progress bar.
+  /// The number of claims that are checked between two updates of the progress bar.
   private static let step = 32
 
   init(under parameters: Parameters, budget: UInt32?, by author: Signer, chain: Digest) throws {
@@ -35,9 +35,9 @@ struct ClaimTrial {
   }
 
   /// Each claim in the files, signed or with the reason for not sending it. Without a search, the
-  /// claims aren't judged either.
+  /// claims aren't checked either.
   func results(
-    of paths: [String], judgingAfter search: ClaimSearch?, _ output: Output
+    of paths: [String], solvingAfter search: ClaimSearch?, _ output: Output
   ) throws -> [Finding] {
     var candidates = try paths.flatMap(read)
     if let search {
@@ -48,15 +48,15 @@ struct ClaimTrial {
       for start in stride(from: 0, to: claims.count, by: Self.step) {
         progress.update(start, of: claims.count)
         let part = start..<min(start + Self.step, claims.count)
-        let results = judge(Array(claims[part]), orSmaller: Array(smaller[part]))
+        let results = solve(Array(claims[part]), orSmaller: Array(smaller[part]))
         for (place, result) in zip(places[part], results) { candidates[place].claim = result }
       }
     }
     return candidates.map { ($0.name, $0.claim.flatMap(signed)) }
   }
 
-  /// Prefers the smaller claim, unless the judge can't prove it.
-  private func judge(_ claims: [Claim], orSmaller smaller: [Claim?]) -> [Result<
+  /// Prefers the smaller claim, unless the solver can't prove it.
+  private func solve(_ claims: [Claim], orSmaller smaller: [Claim?]) -> [Result<
     Claim, UnprovedClaimError
   >] {
     var chosen = zip(smaller, claims).map { $0 ?? $1 }

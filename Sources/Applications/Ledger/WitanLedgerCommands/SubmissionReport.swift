@@ -20,7 +20,7 @@ struct SubmissionReport {
     output.line()
     output.table(totals.table)
     if unfit.contains(where: { $0.objection.verdict == "refuted" }) {
-      output.note(JudgeCommand.negation)
+      output.note(ProveClaimsCommand.negation)
     }
   }
 

@@ -31,8 +31,8 @@ public struct ValidatorAgent: NodeAgent {
     case .executed(let execution):
       for claim in ((try? examiner.claims(of: execution.requests)) ?? []).map(\.claim)
       where !settle(claim, on: host, at: now) {
-        // A replica that was slower than the quorum judges the claim afterwards, to earn its share.
-        host.judgeWhenIdle(claim)
+        // A replica that was slower than the quorum checks the claim afterwards, to earn its share.
+        host.solveWhenIdle(claim)
         unsettled = unsettled.suffix(Self.unsettledLimit) + [(claim, now + .minutes(10))]
       }
     }
@@ -59,7 +59,7 @@ public struct ValidatorAgent: NodeAgent {
     return agent.nextRequest(by: signer.publicKey, to: ledger, at: now).map(\.encoded)
   }
 
-  /// Signs the verdict on a claim. Returns false if the solver hasn't judged it yet.
+  /// Signs the verdict on a claim. Returns false if the solver hasn't checked it yet.
   private mutating func settle(_ claim: Claim, on host: Host, at now: Timestamp) -> Bool {
     guard let ruling = host.rulings[claim] else { return false }
     submit(ruling, on: claim, as: host.replica.id, at: now)

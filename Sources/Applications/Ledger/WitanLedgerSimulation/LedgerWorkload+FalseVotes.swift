@@ -25,7 +25,7 @@ extension LedgerWorkload {
         run.cluster.observe(.lapsed("the correct \(id) is slashed", kind: .falseEvidence), at: node)
       }
     case .died: run.duties.detectors[node] = nil
-    case .delivered(let message, _) where run.cluster.configuration.judging != .none:
+    case .delivered(let message, _) where run.cluster.configuration.solverKind != .none:
       guard let signed = message.signed,
         let proof = run.duties.detectors[node, default: FalseVoteDetector()].record(signed)
       else { return }
@@ -45,7 +45,7 @@ extension LedgerWorkload {
     if case .delivered(let message, _) = observation.event, let signed = message.signed {
       proofs = run.duties.informer.record(signed).map { [$0] } ?? []
     } else if case .validated(let block, .valid) = observation.event, let examiner = run.examiner {
-      let solver = run.cluster.configuration.judging.adjudicator
+      let solver = run.cluster.configuration.solverKind.instance
       proofs = run.duties.informer.refuse(block, examiner, asking: solver)
     }
     for proof in proofs { submit(proof, in: &run) }

@@ -24,7 +24,7 @@ struct LedgerWorkload: Workload {
 
   func nextCall(of client: Int, in run: inout Run) -> ClientCall? {
     // The detectors of false votes need the messages that arrive.
-    if run.cluster.configuration.judging != .none { run.cluster.watch.insert(.deliveries) }
+    if run.cluster.configuration.solverKind != .none { run.cluster.watch.insert(.deliveries) }
     return run.latestLedger(among: run.cluster.machines.indices).map {
       run.nextCall(of: client, to: $0)
     }
@@ -40,8 +40,8 @@ struct LedgerWorkload: Workload {
     StateKey.account(run.cluster.clients[client].signer.publicKey).row.range
   }
 
-  func ruling(on claim: any Provable, by judge: ClaimJudge) -> Ruling {
-    (claim as? Claim).map { judge.adjudicator.rulings(on: [$0])[0] } ?? .missing
+  func ruling(on claim: any Provable, by solver: SolverKind) -> Ruling {
+    (claim as? Claim).map { solver.instance.rulings(on: [$0])[0] } ?? .missing
   }
 
   func record(

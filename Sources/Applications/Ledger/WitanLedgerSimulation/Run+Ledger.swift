@@ -51,7 +51,7 @@ extension Run {
 
   /// Nil if the clients send no claims.
   var examiner: BlockExaminer? {
-    cluster.configuration.judging == .none ? nil : Ledger(cluster.application)?.network?.examiner
+    cluster.configuration.solverKind == .none ? nil : Ledger(cluster.application)?.network?.examiner
   }
 
   /// The ledger of the most advanced of some machines.
@@ -82,13 +82,13 @@ extension Run {
     let mayBeProved =
       cluster.configuration.wrongSolvers != .none
       || cluster.configuration.adversaryRoles.contains { $0.adversary == Adversaries.alwaysProved }
-    if mayBeProved, cluster.configuration.judging != .none, draw.chance(0.25),
+    if mayBeProved, cluster.configuration.solverKind != .none, draw.chance(0.25),
       let claim = SampleClaims.falseClaim(asked, by: author, chain: cluster.genesis.digest)
     {
       // A refused operation rolls the request back, so that the ledger has no record of the claim.
       return [.prove(claim)] + (draw.chance(0.5) ? [.withdraw(ReplicaID(.max))] : [])
     }
-    if cluster.configuration.judging != .none, draw.chance(0.75) { return proofs(by: author) }
+    if cluster.configuration.solverKind != .none, draw.chance(0.75) { return proofs(by: author) }
     let nonce = (try? ledger.account(of: own).nonce) ?? 0
     let clients = cluster.clients.map(\.signer.publicKey)
     return (0..<UInt64(max(1, load.operations))).map { index in

@@ -19,7 +19,7 @@ extension ApplicationTransaction {
       block.log?.add(operations.indices, of: request, results: results, in: App.self)
       return results
     }
-    isUnjudged = App.hasClaims
+    isUnsolved = App.hasClaims
     var reply: [UInt8] = []
     for index in 1..<operations.count {
       guard
@@ -82,7 +82,7 @@ extension ApplicationTransaction {
     guard operation.first == Request.separateCalls[0] else {
       try state.meter.charge(itemsOf: operation)
       let command: App.Command = try CBOR.decodeCall(operation)
-      if isUnjudged, (try? application.claims(for: command))?.isEmpty != true {
+      if isUnsolved, (try? application.claims(for: command))?.isEmpty != true {
         throw RequestFullError()
       }
       return CallResult(try application.apply(command, in: &self))

@@ -23,7 +23,7 @@ public struct ApplicationTransaction<App: ReplicatedApplication> {
   var isCommand = false
   /// Whether the commands may have claims that no solver has checked. That is so in a shared
   /// request, which skips the solver, and a command with claims must then not run.
-  var isUnjudged = false
+  var isUnsolved = false
   /// The bytes that the request's reads of rows may still return.
   var readableBytes = 0
   /// The tables whose indexes each write must update. They are those of the revision in effect,
@@ -195,7 +195,7 @@ public struct ApplicationTransaction<App: ReplicatedApplication> {
     hasPrivateChanges = other.hasPrivateChanges
     quota = other.quota
     isCommand = other.isCommand
-    isUnjudged = other.isUnjudged
+    isUnsolved = other.isUnsolved
     readableBytes = other.readableBytes
     keepsEvents = other.keepsEvents
     indexedTables = other.indexedTables

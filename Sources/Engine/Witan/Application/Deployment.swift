@@ -238,10 +238,10 @@ public struct Deployment: Sendable {
   /// solver.
   public func objection(
     to requests: [Request], under parameters: Parameters = Parameters(),
-    judge: (any Provable) -> Ruling = { $0.judgeInThisProcess() }
+    solver: (any Provable) -> Ruling = { $0.solveInThisProcess() }
   ) -> ClientError? {
     requirement(for: requests, under: parameters).flatMap {
-      $0.objection(Rulings(on: $0.judged, by: judge))
+      $0.objection(Rulings(on: $0.allClaims, by: solver))
     }
   }
 

@@ -99,7 +99,7 @@ extension Never: Provable {
   public var digest: Digest { switch self {} }
   public var title: String { switch self {} }
   public var budget: UInt32 { switch self {} }
-  public func judgeInThisProcess() -> Ruling { switch self {} }
+  public func solveInThisProcess() -> Ruling { switch self {} }
 }
 
 // MARK: - Telling hooks from defaults

@@ -28,7 +28,7 @@ struct OpenBlock: Sendable {
       case .refused: verdict = Self.refusal
       // Don't wait for the solver if a quorum has proved the request. A faulty member could
       // otherwise complete that quorum, withhold its vote, and keep this replica's solver busy.
-      case .inconclusive, .unjudged:
+      case .inconclusive, .unsolved:
         if !isVouchedFor(request.digest) { self.requests.append(request) }
       }
     }
@@ -44,7 +44,8 @@ struct OpenBlock: Sendable {
       if finding.isOpen, !isVouchedFor(digest) {
         let leader = Sender.replica(block.header.proposer)
         guard
-          let rulings = claims.rulings(on: requirement.judged, for: .validate(block), of: [leader])
+          let rulings = claims.rulings(
+            on: requirement.allClaims, for: .validate(block), of: [leader])
         else { return }
         finding = requirement.finding(under: rulings)
         if finding.isOpen { return }

@@ -6,7 +6,7 @@ struct ProofTally: Sendable {
   /// of the request skip them.
   var informed: [ReplicaID] = []
   /// The time at which this replica next retransmits its proof and the request. Nil until its own
-  /// solver has judged the request, or a quorum has proved it.
+  /// solver has checked the request, or a quorum has proved it.
   var due: Micros?
   /// The time at which this replica declines the request, unless a quorum has proved it by then.
   var deadline: Micros = 0

@@ -7,7 +7,7 @@ public protocol Provable: Sendable {
 
   /// Runs the solver on this thread, as tests do. A hostile claim can crash a solver, so nodes use
   /// worker processes instead.
-  func judgeInThisProcess() -> Ruling
+  func solveInThisProcess() -> Ruling
 }
 
 /// The claims that must be proved before a request runs.
@@ -20,12 +20,12 @@ public struct ProofRequirement: Sendable {
     /// The solver has tried each claim and refuted none, but couldn't decide some of them.
     case inconclusive(reason: String)
     /// Some claim has no ruling, because the solver hasn't run or wasn't available.
-    case unjudged(reason: String)
+    case unsolved(reason: String)
 
     /// Whether a quorum's proof may take the place of this finding.
     var isOpen: Bool {
       switch self {
-      case .inconclusive, .unjudged: true
+      case .inconclusive, .unsolved: true
       case .proved, .refused: false
       }
     }
@@ -46,7 +46,7 @@ public struct ProofRequirement: Sendable {
   }
 
   /// All claims that need a ruling.
-  var judged: [any Provable] { claims + falsehoods }
+  var allClaims: [any Provable] { claims + falsehoods }
 
   /// Combines several requirements into one that is met only if all of them are.
   init(joining parts: [Self]) {
@@ -68,7 +68,7 @@ public struct ProofRequirement: Sendable {
     switch finding(under: rulings) {
     case .proved: nil
     case .refused(let reason, isFinal: true): .refuted(reason: reason)
-    case .refused(let reason, _), .inconclusive(let reason), .unjudged(let reason):
+    case .refused(let reason, _), .inconclusive(let reason), .unsolved(let reason):
       .declined(reason: reason)
     }
   }
@@ -89,7 +89,7 @@ public struct ProofRequirement: Sendable {
   func finding(under rulings: Rulings) -> Finding {
     if let refusal { return refusal }
     var finding = Finding.proved
-    for (index, claim) in judged.enumerated() {
+    for (index, claim) in allClaims.enumerated() {
       let ruling = rulings[claim] ?? .missing
       // A falsehood that isn't refuted only makes the finding inconclusive, never a refusal. A
       // replica whose solver wrongly proves it can then still follow a quorum that refutes it.
@@ -97,7 +97,7 @@ public struct ProofRequirement: Sendable {
       if isFalsehood ? ruling.isRefuted : ruling.isProved { continue }
       let reason = "'\(claim.title)' is \(ruling.outcome)"
       if case .rejected(.unavailable) = ruling.outcome {
-        finding = .unjudged(reason: reason)
+        finding = .unsolved(reason: reason)
       } else if !ruling.isInconclusive, !isFalsehood {
         return .refused(reason: reason)
       } else if finding == .proved {

@@ -1,4 +1,4 @@
-/// The result of judging a claim.
+/// The result of checking a claim.
 public struct Ruling: Hashable, Sendable {
   public enum Outcome: Hashable, Sendable {
     /// The claim holds.
@@ -7,7 +7,7 @@ public struct Ruling: Hashable, Sendable {
     case refuted(String)
     /// The solver found no answer.
     case undecided(Undecided)
-    /// The claim wasn't judged.
+    /// The claim wasn't checked.
     case rejected(Rejection)
   }
 
@@ -18,7 +18,7 @@ public struct Ruling: Hashable, Sendable {
     case incomplete
   }
 
-  /// The reason why a claim wasn't judged.
+  /// The reason why a claim wasn't checked.
   public enum Rejection: Hashable, Sendable {
     /// The script isn't accepted.
     case script(String)

@@ -11,10 +11,10 @@ public struct Rulings: Sendable {
   /// with a long counterexample or reason counts as several.
   public init(limit: Int = .max) { self.limit = limit }
 
-  /// Judges all claims now.
-  public init(on claims: [any Provable], by judge: (any Provable) -> Ruling) {
+  /// Checks all claims now.
+  public init(on claims: [any Provable], by solver: (any Provable) -> Ruling) {
     self.init()
-    for claim in claims { add(judge(claim), for: claim.digest) }
+    for claim in claims { add(solver(claim), for: claim.digest) }
   }
 
   public subscript(claim: any Provable) -> Ruling? { rulings[claim.digest] }
@@ -38,5 +38,5 @@ extension Ruling {
 
   /// A placeholder for a ruling that isn't known. It counts as an unavailable solver, so it neither
   /// makes a request invalid nor puts its proposer under suspicion.
-  package static let missing = Ruling(.rejected(.unavailable("the claim isn't judged yet")))
+  package static let missing = Ruling(.rejected(.unavailable("the claim isn't checked yet")))
 }

@@ -1,4 +1,4 @@
-/// A claim that a node has to judge for its host.
+/// A claim that a node has to check for its host.
 @_documentation(visibility: internal)
 public struct SolverJob: Sendable {
   enum Attempt: Sendable {

@@ -1,5 +1,5 @@
 /// Claims that wait for a worker of the solver. Senders get equal time, and the requests and blocks
-/// of one sender have one claim each judged in rotation.
+/// of one sender have one claim each checked in rotation.
 struct SolverQueue: Sendable {
   struct Item: Sendable {
     let claim: any Provable

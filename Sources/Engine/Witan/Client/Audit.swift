@@ -222,10 +222,10 @@ package struct Audit: Sendable {
   package func findings() -> Findings {
     var whole = self
     for newView in newViews { whole.addProposals(of: newView) }
-    return whole.judge()
+    return whole.computeFindings()
   }
 
-  private func judge() -> Findings {
+  private func computeFindings() -> Findings {
     var proofs: [ReplicaID: Evidence] = [:]
     for proof in conflicts where proofs[proof.culprit] == nil {
       if isProof(proof) { proofs[proof.culprit] = proof }
@@ -266,7 +266,7 @@ package struct Audit: Sendable {
   /// Evidence against members that voted for the state that ended their epoch, and also voted on a
   /// later sequence in that same epoch.
   private var overstays: [Evidence] {
-    // any order: `judge` keeps one piece of evidence for each culprit, and sorts them by culprit.
+    // any order: `computeFindings` keeps one piece of evidence for each culprit, and sorts them by culprit.
     let votes = statements.values.filter { $0.statement.kind.isVote }
     var proofs: [Evidence] = []
     for state in ends {

@@ -127,7 +127,7 @@ struct CallQueue: Sendable {
     }
     if ended.count < calls.count { waiting = calls[ended.count...] + waiting }
     limit = min(Bounds.operations - 1, 2 * (ended.count < calls.count ? ended.count + 4 : limit))
-    // Limit the next request to about as many calls as fit into one reply, judging by the size of
+    // Limit the next request to about as many calls as fit into one reply, going by the size of
     // this reply. Calls whose results don't fit aren't executed, and would have to be sent again.
     if let size = reply?.count, calls.count > 1, ended.count > 1 {
       limit = min(limit, max(8, ended.count * (Bounds.replyBytes / 16 * 15) / max(1, size)))

@@ -23,7 +23,7 @@ struct ReadinessReporter: Sendable {
     else { return nil }
     let operations = [Directive.ready(digest).operation]
     if let report, report.operations.elementsEqual(operations),
-      sessions.judge(report, at: replica.executed.next) == .run
+      sessions.treatment(of: report, at: replica.executed.next) == .run
     {
       return replica.rounds.number.isMultiple(of: 8) ? report : nil
     }

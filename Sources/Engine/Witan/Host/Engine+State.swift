@@ -121,7 +121,7 @@ extension Engine {
     }
     replaceState(by: table, saved: summary)
     // Remove the waiting requests that have run or expired in the installed state.
-    let void = mempool.removeVoid { table.judge($0, at: summary.sequence.next) != .run }
+    let void = mempool.removeVoid { table.treatment(of: $0, at: summary.sequence.next) != .run }
     withdraw(void.map(\.digest))
     feed(.installed(summary.sequence, succeeded: true))
     tracer.record(.installed(lastBlock: summary.lastBlock, summary.sequence))

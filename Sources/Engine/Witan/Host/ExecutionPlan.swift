@@ -79,7 +79,7 @@ struct ExecutionPlan: Sendable {
     let isAlone = requests.count == 1
     var ranHere: [PublicKey: UInt64] = [:]
     for (index, request) in requests.enumerated() {
-      var treatment = sessions.judge(request, at: sequence)
+      var treatment = sessions.treatment(of: request, at: sequence)
       if let number = ranHere[request.client], request.number <= number {
         treatment = .refused(.stale)
       }
@@ -144,7 +144,9 @@ struct ExecutionPlan: Sendable {
       case .refused(let refusal):
         // If the block contains a request twice, the second copy was marked as stale. Don't tell
         // the client so: the first copy has just run, or waits for a later block.
-        if refusal == .stale, sessions.judge(request, at: sequence) != .refused(.stale) { continue }
+        if refusal == .stale, sessions.treatment(of: request, at: sequence) != .refused(.stale) {
+          continue
+        }
         bodies.append(sessions.replyBody(refusing: request, because: refusal))
       }
     }

@@ -28,7 +28,7 @@ public enum HostAction: Sendable {
   case checkInBackground([Unchecked])
   /// Answer a client's query, on any thread, and report the resulting event.
   indirect case query(QueryJob)
-  /// Have the solver judge a claim, and report the event that `SolverJob.finished` returns.
+  /// Have the solver check a claim, and report the event that `SolverJob.finished` returns.
   indirect case solve(SolverJob)
   /// Answer a question with `Host.respond(to:)`, now or later, and report `.response`.
   case ask(Question)

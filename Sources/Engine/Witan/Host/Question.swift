@@ -27,7 +27,7 @@ public enum Question: Sendable {
     public init(rawValue: UInt8) { self.rawValue = rawValue }
 
     /// The validation of requests and blocks.
-    public static let judging = Topics(rawValue: 1)
+    public static let validation = Topics(rawValue: 1)
     /// The order of proposals, and the execution of blocks.
     public static let blocks = Topics(rawValue: 2)
     public static let queries = Topics(rawValue: 4)
@@ -36,7 +36,7 @@ public enum Question: Sendable {
 
   var topics: Topics {
     switch self {
-    case .offer, .withdraw, .validate: .judging
+    case .offer, .withdraw, .validate: .validation
     case .returned, .assemble, .execute: .blocks
     case .query: .queries
     }

@@ -105,7 +105,7 @@ struct SessionTable: Sendable {
   }
 
   /// Decides how a request would be treated if it were executed at this sequence.
-  func judge(_ request: Request, at sequence: SequenceNumber) -> Treatment {
+  func treatment(of request: Request, at sequence: SequenceNumber) -> Treatment {
     let failures = state.reader.failures
     let session: Session? = state.record(Self.key(ofSession: request.client.bytes))
     guard session != nil || state.reader.failures == failures else { return .refused(.notServing) }

@@ -65,7 +65,7 @@ package struct MemberKeys: Sendable {
   /// their own, so that no node needs to fetch the state from the removed ones.
   package mutating func dismissFormerMembers() {
     let present = Set(members.map(\.id))
-    // any order: each entry is judged alone
+    // any order: each entry is checked alone
     owners = owners.filter { present.contains($0.value.id) }
   }
 

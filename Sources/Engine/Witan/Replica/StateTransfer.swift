@@ -61,7 +61,7 @@ struct StateTransfer: Sendable {
   /// requested.
   private var missing: [Digest] = []
   private var requests: [Request] = []
-  /// The number of pages to ask for in one query: about as many as fit into one chunk, judging by
+  /// The number of pages to ask for in one query: about as many as fit into one chunk, going by
   /// the size of the latest pages. Large pages are thus spread over several parallel queries too.
   private var pagesPerQuery = Bounds.chunkPages
   /// The number of chunks that have arrived for the current target.

@@ -3,7 +3,8 @@ import Witan
 /// Reduces a claim of a contradiction to the assertions that its proof needs.
 ///
 /// Any solver can search for them, for any time: give it the `question`, and pass its output to
-/// `claim(after:)`. The solver needn't be trusted, because the smaller claim is judged like any other.
+/// `claim(after:)`. The solver needn't be trusted, because the smaller claim is checked like any
+/// other.
 package struct ClaimReduction: Sendable {
   /// A command as the author wrote it.
   private struct Command: Sendable {

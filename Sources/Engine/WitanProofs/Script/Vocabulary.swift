@@ -16,7 +16,7 @@ enum Vocabulary {
     """)
 
   /// The options that change a solver's output, limits or search, but not the meaning of a formula.
-  /// A script may set them, but they are ignored, because claims are judged with fixed settings.
+  /// A script may set them, but they are ignored, because claims are checked with fixed settings.
   /// Any other option is refused.
   static let harmlessOptions = words(
     """

@@ -6,7 +6,7 @@
 /// ```
 ///
 /// Building a term doesn't check the sorts of its operands. They are checked when a claim that
-/// contains the term is judged.
+/// contains the term is checked.
 public struct Term: Hashable, Sendable, CustomStringConvertible {
   indirect enum Node: Hashable, Sendable {
     case symbol(Symbol)

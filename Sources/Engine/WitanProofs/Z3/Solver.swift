@@ -56,7 +56,7 @@ public struct Solver: ~Copyable {
 
   deinit { Z3_solver_dec_ref(context.raw, raw) }
 
-  /// Sets Z3's random seed, which changes the order of its search. Claims are always judged with
+  /// Sets Z3's random seed, which changes the order of its search. Claims are always checked with
   /// the seed 0, so that their rulings are reproducible.
   func use(seed: UInt32) {
     let parameters = Z3_mk_params(context.raw)

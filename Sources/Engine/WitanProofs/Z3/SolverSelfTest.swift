@@ -1,20 +1,20 @@
 import Witan
 
 /// Refuses a Z3 library that is too old, doesn't work, or has known unsound results despite the
-/// judge's settings.
+/// solver's settings.
 ///
 /// Members may use any library that passes, even different versions, because the protocol doesn't
 /// require their solvers to count the same number of steps for a claim.
 package enum SolverSelfTest {
-  /// The reason why the library in this process must not judge claims, or nil.
-  package static func findProblem(asking judge: some Adjudicator = Judge()) -> String? {
+  /// The reason why the library in this process must not check claims, or nil.
+  package static func findProblem(asking solver: some ClaimSolver = Z3Solver()) -> String? {
     let version = SolverVersion.loaded
     guard version >= .debian12 else {
       return
         "Z3 \(version) has defects that Witan doesn't guard against; use \(SolverVersion.debian12) or later"
     }
     func rulings(on scripts: [String]) -> [Ruling] {
-      judge.rulings(
+      solver.rulings(
         on: scripts.compactMap { try? Claim("sample", script: Array($0.utf8), budget: 20_000) })
     }
     if let failed = rulings(on: theorems).first(where: { !$0.isProved }) {

@@ -8,7 +8,7 @@ const examples = {
   'Leader crashes': `# The leader crashes
 blocks 40
 application ledger
-judge real
+solver real
 latency uniform:15ms..25ms
 
 1s..3s crash 0
@@ -16,14 +16,14 @@ latency uniform:15ms..25ms
   'Healthy': `# Four correct replicas
 blocks 20
 application ledger
-judge real
+solver real
 latency uniform:15ms..25ms
 `,
   'Crash and partition': `# The leader crashes, then the network splits.
 replicas 4
 blocks 60
 application ledger
-judge real
+solver real
 latency uniform:10ms..50ms
 
 1s..3s crash 0
@@ -33,7 +33,7 @@ latency uniform:10ms..50ms
 replicas 4
 blocks 30
 application ledger
-judge real
+solver real
 
 adversary equivocating-leader on 0
 `,
@@ -46,7 +46,7 @@ gateways 4,4,4
 through 3,4,5
 operations 100
 unit-times 150us
-judge simulated
+solver simulated
 solver-time lognormal:50ms,2.5
 latency uniform:40ms..150ms
 loss 0.01
@@ -58,7 +58,7 @@ adversary censoring-leader on 0
 replicas 4
 blocks 10
 application ledger
-judge real
+solver real
 loss 0.01
 
 adversary equivocating-leader on 0,1

@@ -96,7 +96,7 @@ public enum PlannedFaultKind: String, Sendable, Codable, CaseIterable {
 
 /// A Byzantine replica's deviation from the protocol.
 public enum ByzantineAct: String, Sendable, Codable, CaseIterable {
-  case forgesMessages, withholdsMessages, delaysMessages, ignoresMessages, misjudgesBlocks
+  case forgesMessages, withholdsMessages, delaysMessages, ignoresMessages, givesWrongVerdicts
   /// It was correct until now.
   case isCorrupted
 }

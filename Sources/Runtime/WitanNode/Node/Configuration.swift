@@ -42,7 +42,7 @@ public struct NodeConfiguration: Sendable {
   public var clientLimit = 1_024
   /// Receives messages for the operator.
   public var log: LogFunction = { _, _ in }
-  /// The absolute path of the Z3 library that judges claims. By default it is the one that this
+  /// The absolute path of the Z3 library that checks claims. By default it is the one that this
   /// program has loaded.
   public var solverLibrary: String?
   /// Replaces the workers that run Z3.

@@ -1,9 +1,9 @@
 import Witan
 
-/// Judges claims in worker processes. A node never runs a solver on hostile claims in its own
+/// Checks claims in worker processes. A node never runs a solver on hostile claims in its own
 /// process.
 package protocol NodeSolver: Sendable {
-  /// The number of claims that it judges at the same time.
+  /// The number of claims that it checks at the same time.
   var width: Int { get }
 
   /// Calls `report` on any thread when the job has ended.
@@ -11,7 +11,7 @@ package protocol NodeSolver: Sendable {
 }
 
 /// `WitanNodeProofs` adds this conformance to `Claim`, so that other nodes need no Z3.
-package protocol JudgedByWorkers {
+package protocol SolvedByWorkers {
   static func makeSolver(for configuration: NodeConfiguration) throws(WitanError) -> any NodeSolver
 }
 
@@ -20,9 +20,9 @@ extension NodeConfiguration {
   func makeSolver(for application: Deployment) throws(WitanError) -> (any NodeSolver)? {
     guard let obligation = application.obligation else { return nil }
     if let solver { return solver }
-    guard let claim = obligation as? any JudgedByWorkers.Type else {
+    guard let claim = obligation as? any SolvedByWorkers.Type else {
       throw WitanError(
-        "the application has claims, and the node can't judge them",
+        "the application has claims, and the node can't check them",
         remedy: "depend on the product WitanProofs")
     }
     return try claim.makeSolver(for: self)

@@ -52,7 +52,7 @@ public struct NodeStatus: Sendable {
   public internal(set) var source: ReplicaID?
   /// Nil for a follower, which doesn't see the members.
   package internal(set) var health: NetworkHealth?
-  /// The reason why the node can't judge claims. It then votes only for blocks without any.
+  /// The reason why the node can't check claims. It then votes only for blocks without any.
   public internal(set) var solverProblem: String?
   /// Names the oldest alarm that has failed, until all have succeeded. The log has the reasons.
   public internal(set) var alarmProblem: String?

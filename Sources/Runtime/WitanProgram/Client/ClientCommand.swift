@@ -150,7 +150,7 @@ package enum ClientCommand {
         output.line("\(id) reports that \(problem.harmless).")
       }
       if let problem = statuses[id]?["solverProblem"]?.string {
-        output.line("\(id) judges no claims: \(problem.harmless)")
+        output.line("\(id) checks no claims: \(problem.harmless)")
       }
     }
     if Set(replicas.compactMap { statuses[$0]?["swift"]?.string }).count > 1 {

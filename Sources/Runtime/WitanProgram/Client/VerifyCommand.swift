@@ -31,7 +31,7 @@ struct VerifyCommand: Sendable {
       ]
     ) { own, options, output in
       let application = try applications.find(for: options.genesisAlone())
-      // Other applications execute the same bytes without judging them.
+      // Other applications execute the same bytes without checking them.
       let files = files?.application == application.name ? files : nil
       let claimPaths = own.paths.filter(isClaim)
       guard files != nil || claimPaths.isEmpty && own.root == nil else {
@@ -115,7 +115,7 @@ struct VerifyCommand: Sendable {
     return TableView(layout: layout, application: application).facts(of: proved, in: range)
   }
 
-  /// A quorum has judged each claim of a request that was executed, whatever the result.
+  /// A quorum has checked each claim of a request that was executed, whatever the result.
   private static func content<Kind: NodeApplication>(
     of receipt: Receipt, in _: Kind.Type, _ files: ApplicationFiles?
   ) throws -> Content {

@@ -219,7 +219,7 @@ enum DoctorCommand {
     }
     if let problem = status?["solverProblem"]?.string {
       return Finding(
-        subject: "\(id)", text: "it judges no claims: \(problem.harmless)",
+        subject: "\(id)", text: "it checks no claims: \(problem.harmless)",
         remedy: "give it another Z3 with --solver, and restart it")
     }
     let block = status?["executed"]?.text

@@ -86,7 +86,7 @@ package enum NodeCommand {
         "client-limit", \.clientLimit, .integer(1...1_000_000),
         "maximum number of client connections (default: 1024)"),
       .option(
-        "solver", \.solver, .file, "the Z3 library that judges claims (default: the installed one)"),
+        "solver", \.solver, .file, "the Z3 library that checks claims (default: the installed one)"),
       .option(
         "log", \.log, .oneOf(placeholder: "LEVEL"),
         "lowest level of log messages to print (default: info)"),

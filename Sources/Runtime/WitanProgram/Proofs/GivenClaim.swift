@@ -33,7 +33,7 @@ package struct GivenClaim: Sendable {
         if case .script = error {
           return .failure(UnreadableScriptError(name: name, problem: "\(error)"))
         }
-        throw WitanError("\(error)", remedy: "see witan help judge", in: name)
+        throw WitanError("\(error)", remedy: "see witan help prove-claims", in: name)
       }
     }
   }
@@ -64,26 +64,26 @@ package struct GivenClaim: Sendable {
     package let problem: String
   }
 
-  /// A claim that can be judged, or the ruling if no witness was found.
+  /// A claim that can be checked, or the ruling if no witness was found.
   package enum Completed {
     case claim(Claim)
     case ruling(Ruling)
   }
 
   /// Finds the witness if the file asserts `sat` without one.
-  package func completed(by adjudicator: some Adjudicator) throws -> Completed {
+  package func completed(by solver: some ClaimSolver) throws -> Completed {
     let claim = file.claim
     guard file.lacksWitness, case .satisfiable = claim.expectation else { return .claim(claim) }
     // A worker first proves that a witness exists. Finding it in this process is then safe.
     let denial = try Claim(claim.title, script: claim.script, budget: claim.budget)
-    let ruling = adjudicator.rulings(on: [denial])[0]
+    let ruling = solver.rulings(on: [denial])[0]
     switch ruling.outcome {
     case .proved: return .ruling(Ruling(.refuted(Claim.Expectation.contradiction)))
     case .undecided, .rejected: return .ruling(ruling)
     case .refuted: break
     }
     let script = try Script(claim.script)
-    guard let witness = try Judge().witness(of: script, budget: claim.budget) else {
+    guard let witness = try Z3Solver().witness(of: script, budget: claim.budget) else {
       return .ruling(Ruling(.undecided(.overBudget)))
     }
     return .claim(

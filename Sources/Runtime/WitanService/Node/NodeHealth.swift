@@ -130,7 +130,7 @@ struct NodeHealth: Sendable {
         problem: senders.overload),
       Alert(name: "flood", rule: RecentSenders.floodRule, problem: senders.flood),
       Alert(name: "no_state", rule: "The state is damaged or outdated.", problem: missingState),
-      Alert(name: "no_solver", rule: "The node can't judge claims.", problem: status.solverProblem),
+      Alert(name: "no_solver", rule: "The node can't check claims.", problem: status.solverProblem),
       Alert(
         name: "new_evidence", rule: "A member was proven faulty within the last hour.",
         problem: conviction),

@@ -221,7 +221,7 @@ package final class Channel {
 
   /// Called by OpenSSL with the certificate of the other side. It has also checked that the other
   /// side has the secret key.
-  static func judgeCertificate(in store: OpaquePointer?) -> Int32 {
+  static func verifyCertificate(in store: OpaquePointer?) -> Int32 {
     let session = X509_STORE_CTX_get_ex_data(store, SSL_get_ex_data_X509_STORE_CTX_idx())
     guard let channel = channel(of: session.map { OpaquePointer($0) }),
       let certificate = X509_STORE_CTX_get0_cert(store), let key = X509_get0_pubkey(certificate),

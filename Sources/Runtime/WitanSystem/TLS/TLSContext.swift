@@ -39,7 +39,7 @@ package final class TLSContext: @unchecked Sendable {
       Channel.screen(.init(start: UnsafeMutableRawPointer(mutating: bytes), count: count))
     }
     SSL_CTX_set_cert_verify_callback(
-      pointer, { store, _ in Channel.judgeCertificate(in: store) }, nil)
+      pointer, { store, _ in Channel.verifyCertificate(in: store) }, nil)
     SSL_CTX_set_alpn_select_cb(
       pointer,
       { session, choice, length, offered, count, _ in

@@ -85,7 +85,7 @@ package enum Feature: String, CaseIterable, Sendable {
   /// The store uses all features of an application together.
   case mixed
   /// That application receives claims, and each replica checks them before it votes.
-  case judgedClaims = "judged-claims"
+  case solvedClaims = "solved-claims"
   /// Requests to the store that wait for the proofs of a quorum.
   case provedRequests = "proved-requests"
   /// Applications need time to validate requests and blocks.
@@ -165,7 +165,7 @@ package enum Feature: String, CaseIterable, Sendable {
     case .trustedStart: 0.5
     case .realSignatures: 0.02
     // Every replica checks each claim.
-    case .judgedClaims: 0.02
+    case .solvedClaims: 0.02
     case .provedRequests: 0.6
     // Such runs last longer.
     case .shortMemory: 0.1
@@ -245,8 +245,8 @@ extension Scenario {
     case .otherApplication: return application.isBuiltIn && !application.isStore
     case .mixed: return application == .mixed
     case .deposits: return application == .deposits
-    case .judgedClaims: return judge != .none && !application.isStore
-    case .provedRequests: return judge != .none && application.isStore
+    case .solvedClaims: return solver != .none && !application.isStore
+    case .provedRequests: return solver != .none && application.isStore
     case .slowVerdicts: return validationTime != nil
     case .shortMemory: return horizon < plain.horizon
     case .followers: return followers > 0

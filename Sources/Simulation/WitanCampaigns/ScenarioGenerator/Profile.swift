@@ -49,7 +49,7 @@ public enum Profile: String, CaseIterable, Sendable {
       case .adversary, .strategy, .costs, .coalition: 1
       case .smallWindow, .shortViewTimeout, .deposits: feature.usualShare
       // These take long, and have little to do with strategies.
-      case .realSignatures, .judgedClaims, .followers: 0
+      case .realSignatures, .solvedClaims, .followers: 0
       case .otherApplication: 0.02
       default: feature.usualShare / 2
       }

@@ -60,7 +60,7 @@ extension Scenario {
     if draw.chance(profile.share(of: .provedRequests)), !draft.isCustom,
       draft.scenario.application.isStore
     {
-      draft.scenario.judge = .simulated
+      draft.scenario.solver = .simulated
       draft.attackClaims(&draw)
     }
     draft.drawIsolation(&draw)
@@ -196,7 +196,7 @@ struct ScenarioDraft {
     let isFloodedForEver = scenario.adversaries.contains {
       $0.adversary == Adversaries.flooder && $0.trigger.until == nil
     }
-    guard draw.chance(profile.share(of: .shortMemory)), !isFloodedForEver, scenario.judge == .none,
+    guard draw.chance(profile.share(of: .shortMemory)), !isFloodedForEver, scenario.solver == .none,
       scenario.window < 64, scenario.clients <= 5
     else { return }
     // The first client never pauses.
@@ -236,12 +236,12 @@ struct ScenarioDraft {
     scenario.executionTime = time(upTo: scenario.viewTimeout / 8)
     scenario.saveTime = time(upTo: .seconds(1))
     scenario.queryTime = time(upTo: .seconds(1))
-    if scenario.judge != .none || isCustom {
+    if scenario.solver != .none || isCustom {
       // The simulator cuts this off at each claim's time limit.
       let longest = Micros.milliseconds(draw.pick([2, 20, 200, 2_000, 30_000]) ?? 2)
       scenario.solverTime = .uniform(low: 0, high: longest.rawValue)
       scenario.solverSlowness = (0..<draw.integer(in: 1...3)).map { _ in draw.integer(in: 1...4) }
-      if scenario.judge != .none, draw.chance(0.5) { scenario.cores = 2 }
+      if scenario.solver != .none, draw.chance(0.5) { scenario.cores = 2 }
     }
   }
 

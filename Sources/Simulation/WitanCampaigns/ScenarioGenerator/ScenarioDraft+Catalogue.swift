@@ -21,19 +21,19 @@ extension ScenarioDraft {
       return
     }
     scenario.application = other
-    drawJudging(&draw)
+    drawSolving(&draw)
   }
 
   /// Few scenarios check claims, and few of those with Z3, since each replica checks each claim.
 
-  private mutating func drawJudging(_ draw: inout Draw) {
-    let share = profile.share(of: .judgedClaims) / profile.share(of: .otherApplication)
+  private mutating func drawSolving(_ draw: inout Draw) {
+    let share = profile.share(of: .solvedClaims) / profile.share(of: .otherApplication)
     guard scenario.replicas <= 7, draw.chance(share) else { return }
-    scenario.judge = .simulated
+    scenario.solver = .simulated
     scenario.operations = 1
     scenario.blocks = 10
     if draw.chance(0.1) {
-      scenario.judge = .real
+      scenario.solver = .real
       scenario.blocks = 4
     }
     attackClaims(&draw)

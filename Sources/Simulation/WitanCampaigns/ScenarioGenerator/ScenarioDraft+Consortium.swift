@@ -20,7 +20,7 @@ extension ScenarioDraft {
     drawCustomAdversaries(&draw)
     guard isCustom else { return drawHostileUser(&draw) }
     // A user's application has its own claims, and needs checkpoints within its short run.
-    scenario.judge = .none
+    scenario.solver = .none
     scenario.checkpoint = 4
     scenario.window = 8
     scenario.blocks = 8

@@ -32,14 +32,14 @@ extension ScenarioDraft {
   /// rarely leave a replica behind, or alone with a lock, just when the next one strikes.
   mutating func drawEpisodes(_ draw: inout Draw) {
     guard draw.chance(profile.share(of: .episodes)), !has(.rivalLocks), !hasFloods,
-      scenario.judge != .real
+      scenario.solver != .real
     else {
       return
     }
     // One correct machine suffers most, so that its troubles add up.
     let victim = draw.pick((0..<scenario.machines).filter { !unreliable.contains($0) }) ?? 0
     let begins = draw.chance(0.25) ? 0 : moment(&draw) / 2
-    if !isCustom, scenario.judge == .none { scenario.blocks = max(scenario.blocks, 32) }
+    if !isCustom, scenario.solver == .none { scenario.blocks = max(scenario.blocks, 32) }
     addEpisodes(
       for: victim, from: begins,
       mayWipe: unreliable.isEmpty && scenario.checkpoint <= 8 && !isCustom, &draw)

@@ -8,7 +8,7 @@ extension ScenarioDraft {
   /// out.
   mutating func drawSustainedLoad(_ draw: inout Draw) {
     guard draw.chance(profile.share(of: .sustainedLoad)), scenario.replicas <= 7, !hasFloods,
-      latency > .milliseconds(2), scenario.judge == .none, scenario.signatures == .simulated,
+      latency > .milliseconds(2), scenario.solver == .none, scenario.signatures == .simulated,
       !isCustom
     else { return }
     scenario.viewTimeout = .milliseconds(100)
@@ -100,7 +100,7 @@ extension ScenarioDraft {
     if draw.chance(profile.share(of: .smallQueues)) {
       // Service is promised to as many addresses as a real node has room for, with one request
       // each. For a single call with claims, a statement of each member waits in these queues too.
-      let statements = scenario.judge == .none ? 0 : scenario.replicas + scenario.reserve
+      let statements = scenario.solver == .none ? 0 : scenario.replicas + scenario.reserve
       let least = scenario.clients + statements
       scenario.queuePlaces = max(least, draw.integer(in: 4...16))
     }

@@ -12,7 +12,7 @@ extension RunReport {
     let actions: [(name: String, count: UInt64, text: String)] = [
       ("injected", counts.fabricated, "injected"), ("withheld", counts.withheld, "withheld"),
       ("delayed", counts.delayed, "delayed"), ("ignored", counts.ignored, "ignored"),
-      ("misjudged", counts.misjudged, "misjudged"),
+      ("wrongVerdicts", counts.wrongVerdicts, "wrongVerdicts"),
       ("crashes", counts.crashes, counts.crashes == 1 ? "crash" : "crashes"),
     ]
     let text = actions.filter { $0.count > 0 }.map { "\(Human.count($0.count)) \($0.text)" }

@@ -57,8 +57,8 @@ struct RunReport {
       Fact("adversaries", .strings(adversaries)),
       Fact("decided", .unsigned(run.decided.rawValue), "decided", decided),
       Fact("application", .string(scenario.application.name)),
-      Fact("judge", .string(scenario.judge.rawValue)),
-      Fact("claims", .count(run.claims), scenario.judge == .none ? nil : "claims", claims),
+      Fact("solver", .string(scenario.solver.rawValue)),
+      Fact("claims", .count(run.claims), scenario.solver == .none ? nil : "claims", claims),
       verdict("safe", of: .safety), liveness, verdict("bounded", of: .resources),
       Fact("excused", .bool(judgement.excuse != nil)), Fact("complete", .bool(outcome.isComplete)),
       Fact("headline", .optional(run.headline(for: findings, in: scenario), JSON.string)),
@@ -130,8 +130,8 @@ struct RunReport {
   }
 
   private var claims: String {
-    let judge = scenario.judge == .real ? "Z3 \(SolverContext.version)" : "a model of Z3"
-    return "\(Human.count(run.claims)), checked by each replica with \(judge)"
+    let solver = scenario.solver == .real ? "Z3 \(SolverContext.version)" : "a model of Z3"
+    return "\(Human.count(run.claims)), checked by each replica with \(solver)"
   }
 
   private var views: String {

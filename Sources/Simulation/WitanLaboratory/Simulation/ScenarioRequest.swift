@@ -20,7 +20,7 @@ struct ScenarioRequest {
     for change in options.changes { try change.apply(to: &scenario) }
     if options.isFree { scenario.removeCosts() }
     if options.file == nil, scenario.application == laboratory.application.simulated {
-      chooseJudge()
+      chooseSolver()
     }
     scenario.faults += (options.partitions + options.crashes).map(\.fault)
     if options.faulty != nil || options.adversaries != nil { try assignAdversaries() }
@@ -49,13 +49,13 @@ struct ScenarioRequest {
   }
 
   /// Uses Z3 if that takes only seconds. Each replica checks each claim.
-  private mutating func chooseJudge() {
-    guard !options.changes.contains(where: { $0.name == "judge" }) else { return }
+  private mutating func chooseSolver() {
+    guard !options.changes.contains(where: { $0.name == "solver" }) else { return }
     let factors = [
       UInt64(scenario.replicas), scenario.blocks, UInt64(scenario.operations),
       UInt64(scenario.clients),
     ]
-    scenario.judge = factors.reduce(1.0) { $0 * Double($1) } <= 4_000 ? .real : .simulated
+    scenario.solver = factors.reduce(1.0) { $0 * Double($1) } <= 4_000 ? .real : .simulated
   }
 
   /// Assigns the adversaries round-robin to the first replicas, which lead first.

@@ -50,7 +50,7 @@ struct SimulateOptions: Sendable {
       + Scenario.settings(in: laboratory.catalogue).map { setting in
         let parameter = Parameter<SimulateOptions>.setting(
           setting, of: laboratory.plainScenario, \.changes)
-        return setting.name == "judge" ? judge(parameter) : parameter
+        return setting.name == "solver" ? solver(parameter) : parameter
       }
   }
 
@@ -79,11 +79,11 @@ struct SimulateOptions: Sendable {
     ]
 
   /// The setting with one more value, `auto`, which leaves the choice to ``ScenarioRequest``.
-  private static func judge(_ given: Parameter<SimulateOptions>) -> Parameter<SimulateOptions> {
+  private static func solver(_ given: Parameter<SimulateOptions>) -> Parameter<SimulateOptions> {
     var syntax = given.syntax
     syntax.placeholder = "auto|" + syntax.placeholder
     syntax.candidates = .words(
-      [Candidate("auto")] + ClaimJudge.allCases.map { Candidate($0.rawValue) })
+      [Candidate("auto")] + SolverKind.allCases.map { Candidate($0.rawValue) })
     syntax.help +=
       "; auto uses Z3 for small runs and the model for large ones, unless a scenario file chooses"
     return Parameter(syntax: syntax, defaultText: { _ in "auto" }) {

@@ -133,7 +133,8 @@ public enum Adversaries {
     Behaviour(
       "invalid-blocks",
       "Proposes blocks that the application or the protocol rejects.", InvalidProposer()),
-    Behaviour("wrong-verdicts", "Rejects valid blocks and votes for invalid ones.", WrongJudge()),
+    Behaviour(
+      "wrong-verdicts", "Rejects valid blocks and votes for invalid ones.", WrongVerdicts()),
     Behaviour(
       alwaysProved, "Says that it has proved every claim, also false ones.", AlwaysProved()),
     Behaviour(

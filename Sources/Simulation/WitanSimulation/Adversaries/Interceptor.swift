@@ -169,7 +169,7 @@ struct Interceptor: Sendable {
     var context = AdversaryContext(
       of: &machine, draw: draw, homes: environment.fabric.homes, now: environment.fabric.now,
       genesis: environment.genesis, application: environment.configuration.application,
-      hasClaims: environment.configuration.judging != .none,
+      hasClaims: environment.configuration.solverKind != .none,
       coalition: exchange(&environment.coalitions[coalition], with: Coalition()))
     context.keys = environment.configuration.keys
     let wasFaulty = adversary.isFaulty

@@ -112,12 +112,12 @@ struct InvalidProposer: Adversary {
 }
 
 /// Rejects valid blocks and accepts invalid ones.
-struct WrongJudge: Adversary {
+struct WrongVerdicts: Adversary {
   mutating func answer(
     _ question: Question, honestly response: Response?, _ context: inout AdversaryContext
   ) -> Response? {
     guard case .validated(let digest, let verdict)? = response else { return response }
-    let forgery = InvalidBlockError(code: 666, "the judge was bought")
+    let forgery = InvalidBlockError(code: 666, "the verdict was bought")
     return .validated(digest, verdict == .valid ? .invalid(forgery) : .valid)
   }
 }

@@ -11,14 +11,14 @@ package struct MisbehaviourCounts: Hashable, Sendable {
   /// Received messages that were hidden from the replica.
   package var ignored: UInt64 = 0
   /// Responses of the application that were changed.
-  package var misjudged: UInt64 = 0
+  package var wrongVerdicts: UInt64 = 0
   /// Crashes that the adversary caused on its own machine.
   package var crashes: UInt64 = 0
 
   package var isEmpty: Bool { self == MisbehaviourCounts() }
 
   /// The counts in the order of `ByzantineAct.allCases`. Crashes aren't among those acts.
-  var byAct: [UInt64] { [fabricated, withheld, delayed, ignored, misjudged] }
+  var byAct: [UInt64] { [fabricated, withheld, delayed, ignored, wrongVerdicts] }
 
   /// Counts what the adversary did when its replica wanted to send `message` to `audience`: whether
   /// it delayed or withheld the message, and what else it sent. `names` are all other replicas.
@@ -73,7 +73,7 @@ package struct MisbehaviourCounts: Hashable, Sendable {
       case (.some, nil), (nil, .some), (.proved, .declined): false
       default: true
       }
-    if !isSame { misjudged += 1 }
+    if !isSame { wrongVerdicts += 1 }
   }
 }
 

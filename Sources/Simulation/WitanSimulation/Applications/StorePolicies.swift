@@ -184,7 +184,7 @@ struct ModelClaim: Provable {
   /// The time that a solver needs for it. If nil, the scenario's `solverTime` decides.
   var time: Micros?
 
-  func judgeInThisProcess() -> Ruling {
+  func solveInThisProcess() -> Ruling {
     guard time ?? 0 <= timeLimit else { return Ruling(.rejected(.timedOut)) }
     return isTrue ? Ruling(.proved) : Ruling(.refuted("it says so itself"), counterexample: [])
   }

@@ -25,7 +25,7 @@ package protocol Workload: Sendable {
   /// The secret keys to give to the first clients, if the application needs particular ones.
   var clientKeys: [Ed25519.SecretKey] { get }
   /// Decides a claim, as the solver on a simulated machine does.
-  func ruling(on claim: any Provable, by judge: ClaimJudge) -> Ruling
+  func ruling(on claim: any Provable, by solver: SolverKind) -> Ruling
   /// Operations that make a block invalid, for a Byzantine leader to propose. `number` selects the
   /// way in which they are invalid.
   func invalidOperations(_ number: UInt64, _ context: AdversaryContext) -> [[UInt8]]
@@ -45,8 +45,8 @@ package protocol Workload: Sendable {
 extension Workload {
   package var isBuiltIn: Bool { true }
   package var clientKeys: [Ed25519.SecretKey] { [] }
-  package func ruling(on claim: any Provable, by judge: ClaimJudge) -> Ruling {
-    claim.judgeInThisProcess()
+  package func ruling(on claim: any Provable, by solver: SolverKind) -> Ruling {
+    claim.solveInThisProcess()
   }
 
   package func invalidOperations(_ number: UInt64, _ context: AdversaryContext) -> [[UInt8]] {

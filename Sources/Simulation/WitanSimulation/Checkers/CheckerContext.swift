@@ -13,7 +13,7 @@ public struct CheckerContext: Sendable {
   /// The machines that are exempt from checks. A machine stays in this set once it has been
   /// Byzantine, because neither its earlier nor its later messages can be trusted.
   public private(set) var faulty: NodeSet
-  var solver: @Sendable (any Provable) -> Ruling = { $0.judgeInThisProcess() }
+  var solver: @Sendable (any Provable) -> Ruling = { $0.solveInThisProcess() }
   var keepsHistory = false
   var simulated = SimulatedApplication.store
   var hasClaims = false
@@ -44,7 +44,7 @@ public struct CheckerContext: Sendable {
     solver = cluster.configuration.solver
     keepsHistory = cluster.configuration.keepsHistory
     simulated = cluster.configuration.application
-    hasClaims = cluster.configuration.judging != .none
+    hasClaims = cluster.configuration.solverKind != .none
     wrongSolvers = cluster.configuration.wrongSolvers
     solvers = cluster.machines.map(\.solver)
   }

@@ -25,7 +25,7 @@ extension Cluster {
     /// The application of the replicas.
     package var application = SimulatedApplication.store
     /// How the logical claims in clients' requests are checked: not at all, by a model, or by Z3.
-    package var judging = ClaimJudge.none
+    package var solverKind = SolverKind.none
     /// The time that an application needs to validate a request or block, in microseconds. If nil,
     /// validation takes no time.
     package var validationTime: Distribution?
@@ -154,7 +154,7 @@ extension Cluster {
     }
 
     /// The time that a replica's solver needs for a claim. Only a claim that names its own time can
-    /// exceed its limit, because the workloads expect their other claims to be judged.
+    /// exceed its limit, because the workloads expect their other claims to be checked.
     func solverTime(for claim: any Provable, at replica: ReplicaID) -> Micros? {
       let slowness =
         solverSlowness.isEmpty ? 1 : solverSlowness[Int(replica.rawValue) % solverSlowness.count]
@@ -206,8 +206,8 @@ extension Cluster {
     var solver: @Sendable (any Provable) -> Ruling { makeSolver(isWrong: wrongSolvers == .all) }
 
     private func makeSolver(isWrong: Bool) -> @Sendable (any Provable) -> Ruling {
-      { [application, judging] claim in
-        let ruling = application.workload.ruling(on: claim, by: judging)
+      { [application, solverKind] claim in
+        let ruling = application.workload.ruling(on: claim, by: solverKind)
         return isWrong && ruling.isRefuted ? Ruling(.proved, resources: 1) : ruling
       }
     }

@@ -72,7 +72,7 @@ extension FinalPhase {
           submit((0..<4).map { .put(key: [0xFE, $0], value: run.asked.encoded) })
         })
     }
-    if configuration.judging == .simulated, configuration.undecided == 0 {
+    if configuration.solverKind == .simulated, configuration.undecided == 0 {
       samples.append(
         Sample(name: "a write with a claim", delays: 6) { run in
           let all = ((run.asked << 12)...).lazy.map {

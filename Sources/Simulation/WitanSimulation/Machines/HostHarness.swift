@@ -12,7 +12,7 @@ package protocol HostHarness {
 }
 
 extension HostHarness {
-  package func ruling(on claim: any Provable) -> Ruling { claim.judgeInThisProcess() }
+  package func ruling(on claim: any Provable) -> Ruling { claim.solveInThisProcess() }
 
   /// Hands a journal write or a job on the state to the disk. If the power fails before `complete`
   /// is called, only a part of the work may reach the disk.

@@ -49,8 +49,8 @@ extension Machine {
       || environment.configuration.executionTime != nil
       || !environment.configuration.unitTimes.isEmpty
     let topics: Question.Topics =
-      if !isHonest { .all } else if isAsked { [.judging, .blocks] } else {
-        environment.configuration.validationTime == nil ? [] : .judging
+      if !isHonest { .all } else if isAsked { [.validation, .blocks] } else {
+        environment.configuration.validationTime == nil ? [] : .validation
       }
     if host.hasReports != hasReports { host.hasReports = hasReports }
     if host.delegated != topics { host.delegated = topics }

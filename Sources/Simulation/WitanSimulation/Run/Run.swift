@@ -351,7 +351,7 @@ package struct Run: Sendable {
     proposedAt[header.digest] = nil
     forgetOldProposals()
     finalities.append(finality)
-    if cluster.configuration.judging != .none {
+    if cluster.configuration.solverKind != .none {
       claims += workload.claimCount(of: execution.requests)
     }
     onDecision(

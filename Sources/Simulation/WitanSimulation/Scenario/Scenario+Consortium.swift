@@ -18,7 +18,7 @@ extension Scenario {
     scenario.operations = 100
     scenario.unitTimes = [Micros(150)]
     scenario.sync = .milliseconds(2)
-    scenario.judge = .simulated
+    scenario.solver = .simulated
     // About one claim in a hundred takes as long as a node allows.
     scenario.solverTime = .lognormal(median: 50_000, sigma: 2.5)
     scenario.blocks = 60

@@ -21,10 +21,10 @@ extension Scenario {
         ["through", "gateways"], "through doesn't match the gateways and replicas",
         remedy: "give at most one member from 0 to \(replicas - 1) for each gateway")
     }
-    if judge == .real && application.isStore || judge != .none && !application.isBuiltIn {
+    if solver == .real && application.isStore || solver != .none && !application.isBuiltIn {
       return WitanError(
-        ["judge", "application"], "the \(application.name) application has no claims",
-        remedy: "choose a built-in application with claims, or judge none")
+        ["solver", "application"], "the \(application.name) application has no claims",
+        remedy: "choose a built-in application with claims, or solver none")
     }
     if origin.height > 0 || origin.time > 0, !application.isStore {
       return WitanError(
@@ -32,7 +32,7 @@ extension Scenario {
         "only a store can begin at a later height or time",
         remedy: "leave out the application")
     }
-    if costs == .free, judge == .none, cores != Scenario().cores {
+    if costs == .free, solver == .none, cores != Scenario().cores {
       return WitanError(
         ["cores", "costs"], "cores requires costs or claims", remedy: "set costs measured")
     }

@@ -19,7 +19,7 @@ struct StepChecker: Sendable {
 
   /// The maximum number of adversaries' messages that a run checks against `MessageRules`. Checking
   /// all messages of a flood would take too long, and they are repetitive.
-  private static let judgedLimit = 1_500
+  private static let checkedLimit = 1_500
 
   private let genesis: Genesis
   private let scheme: SignatureScheme
@@ -29,7 +29,7 @@ struct StepChecker: Sendable {
   private var disclosures: DisclosureRules
   private var clocks: ClockRule
   /// The number of adversaries' messages that were checked against the `MessageRules`.
-  private var judged = 0
+  private var checked = 0
 
   init(_ genesis: Genesis, scheme: SignatureScheme) {
     self.genesis = genesis
@@ -173,13 +173,13 @@ struct StepChecker: Sendable {
       let roundTrip = machine.clock.monotonic(at: fabric.now) - status.body.probe.sentAt
       records[machine.index].timeouts.add(roundTrip: roundTrip)
     }
-    guard !isHonest, judged < Self.judgedLimit else { return }
+    guard !isHonest, checked < Self.checkedLimit else { return }
     let name = fabric.names[sender]
     if case .message(let message) = content {
       // Most messages of an adversary are its own votes, so check only about a quarter of those.
       guard !message.isVote || message.signed?.signer != name || fabric.events.isMultiple(of: 4)
       else { return }
-      judged += 1
+      checked += 1
     }
     let forgery = forgery(in: content, from: name, acceptedBy: machine.host)
     fabric.report(

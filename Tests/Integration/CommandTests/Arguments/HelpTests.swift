@@ -85,8 +85,8 @@ struct HelpTests {
   }
 
   @Test func `the description is available as JSON`() {
-    let session = Session("help", "judge", "--json")
-    #expect(session.output.hasPrefix(#"{"name":"witan judge","summary":"#))
+    let session = Session("help", "prove-claims", "--json")
+    #expect(session.output.hasPrefix(#"{"name":"witan prove-claims","summary":"#))
     #expect(session.output.filter(\.isNewline).count == 1)
     let jobs = #"{"name":"--jobs","value":"N","help":"#
     #expect(session.output.contains(jobs))

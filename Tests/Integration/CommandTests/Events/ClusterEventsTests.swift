@@ -16,7 +16,7 @@ struct ClusterEventsTests {
   init() throws {
     folder = try TemporaryFolder()
     let session = Session(
-      line: "simulate --blocks 6 --adversary double-voter --judge simulated --json "
+      line: "simulate --blocks 6 --adversary double-voter --solver simulated --json "
         + "--events \(folder.path("run.sqlite"))")
     #expect(session.code == .success, "\(session.errors)")
   }

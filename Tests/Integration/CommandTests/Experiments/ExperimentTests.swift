@@ -120,7 +120,7 @@ struct ExperimentTests {
       """
       {
         "subject": "simulate",
-        "fixed": {"adversary": "equivocating-leader", "judge": "simulated", "blocks": 3, "limit": "5s"},
+        "fixed": {"adversary": "equivocating-leader", "solver": "simulated", "blocks": 3, "limit": "5s"},
         "vary": {"faulty": [1, 2]}, "seeds": 1, "figures": ["viewChanges"]
       }
       """)

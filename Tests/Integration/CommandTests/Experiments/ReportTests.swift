@@ -86,7 +86,8 @@ struct ReportTests {
 
   @Test(.sweep, .enabled(if: Browser.isThere, "chromium is missing"))
   func `a page about replicas shows the timeline and evidence`() throws {
-    let call = "simulate --blocks 12 --judge simulated --adversary double-voter --crash 0@250ms..4s"
+    let call =
+      "simulate --blocks 12 --solver simulated --adversary double-voter --crash 0@250ms..4s"
     #expect(Session(line: "\(call) --events \(path("run.sqlite"))").code == .success)
     let session = Session(line: "report \(path("run.sqlite")) --out \(path("run.html"))")
     #expect(session.code == .success, "\(session.errors)")
@@ -95,7 +96,7 @@ struct ReportTests {
     checkFigures(in: page.text, atLeast: 3)
     for text in [
       "<canvas", "<td>r0</td><td>",
-      "witan simulate --blocks 12 --judge simulated --adversary double-voter --crash 0@250ms..4s "
+      "witan simulate --blocks 12 --solver simulated --adversary double-voter --crash 0@250ms..4s "
         + "--events run.sqlite\nwitan report run.sqlite",
     ] {
       #expect(page.text.contains(text), "\(text)")

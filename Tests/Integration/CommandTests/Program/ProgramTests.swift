@@ -20,7 +20,7 @@ struct ProgramTests {
         try witan --help
 
         """)
-    #expect(Session("help", "jugde").errors.contains("did you mean judge?"))
+    #expect(Session("help", "relpay").errors.contains("did you mean replay?"))
     #expect(Session("zzz").errors.contains("give simulate, campaign, replay, "))
   }
 

@@ -34,8 +34,8 @@ struct ProofCommandTests {
     let broken = try file(
       "broken.smt2", "(assert true)\n(set-option :regular-output-channel \"\(folder.path("out"))\")"
     )
-    #expect(try witan(["judge", good]).code == 0)
-    let run = try witan(["judge", good, bad, broken, "--json"])
+    #expect(try witan(["prove-claims", good]).code == 0)
+    let run = try witan(["prove-claims", good, bad, broken, "--json"])
     #expect(run.code == 1)
     let lines = run.output.split(separator: "\n").map(String.init)
     #expect(lines.count == 3)
@@ -51,21 +51,22 @@ struct ProofCommandTests {
         #""reason":"line 2, column 13: the option :regular-output-channel isn't known to be harmless; remove it""#
       ))
     #expect(!FileManager.default.fileExists(atPath: "\(folder.path("out"))"))
-    #expect(run.errors.hasPrefix("witan judge: note: A claim asserts the negation of its goal"))
+    #expect(
+      run.errors.hasPrefix("witan prove-claims: note: A claim asserts the negation of its goal"))
   }
 
   @Test func `--expect overrides the expected answer`() throws {
     let path = try file("sat.smt2", Self.satisfiable)
-    #expect(try witan(["judge", path, "--expect", "sat"]).code == 0)
-    #expect(try witan(["judge", path, "--expect", "unsat"]).code == 1)
+    #expect(try witan(["prove-claims", path, "--expect", "sat"]).code == 0)
+    #expect(try witan(["prove-claims", path, "--expect", "unsat"]).code == 1)
     let theorem = try file("theorem.smt2", Self.theorem)
-    let run = try witan(["judge", theorem, "--expect", "sat", "--json"])
+    let run = try witan(["prove-claims", theorem, "--expect", "sat", "--json"])
     #expect(run.code == 1)
     #expect(run.output.contains("its assertions contradict each other"))
   }
 
   @Test func `a missing file is a usage error`() throws {
-    let run = try witan(["judge", folder.path("nowhere.smt2")])
+    let run = try witan(["prove-claims", folder.path("nowhere.smt2")])
     #expect(run.code == 2)
     #expect(run.errors.contains("nowhere.smt2"))
   }
@@ -74,13 +75,13 @@ struct ProofCommandTests {
     // The single-character form of ESC [.
     let name = "|a\u{9B}31m|"
     let path = try file("name.smt2", "(declare-const \(name) Int)(assert (> \(name) 3))")
-    let told = try witan(["judge", path]).output
+    let told = try witan(["prove-claims", path]).output
     #expect(told.contains(#"a\u{9b}31m| = 4"#))
     #expect(!told.unicodeScalars.contains("\u{9B}"))
   }
 
   @Test func `the protocol is proved`() throws {
-    let run = try witan(["prove", "--json"])
+    let run = try witan(["prove-protocol", "--json"])
     #expect(run.code == 0, "\(run.output)")
     #expect(run.output.split(separator: "\n").count == 7)
     #expect(!run.output.contains(#""proved":false"#))
@@ -105,7 +106,7 @@ struct ProofCommandTests {
     }
     let before = try FileManager.default.contentsOfDirectory(atPath: folder.path(".")).sorted()
     let run = try ProcessRun(
-      ProcessCluster.witan, ["judge", "--json"] + files,
+      ProcessCluster.witan, ["prove-claims", "--json"] + files,
       in: URL(filePath: folder.path(".")))
     #expect(run.code == 1)
     #expect(run.errors == "")

@@ -15,7 +15,8 @@ struct SimulateTests {
 
   @Test func `--json prints one object with all documented fields`() throws {
     let session = Session(
-      line: "simulate --json --judge simulated --seed 7 --replicas 7 --faulty 2 --adversary silent")
+      line: "simulate --json --solver simulated --seed 7 --replicas 7 --faulty 2 --adversary silent"
+    )
     #expect(session.code == .success)
     #expect(session.errors == "")
     #expect(session.output.filter(\.isNewline).count == 1)
@@ -43,7 +44,7 @@ struct SimulateTests {
   }
 
   @Test func `a partition without a quorum halts progress until it heals`() throws {
-    let result = try RunResult(of: "--judge simulated --partition 500ms..5s:0,1|2,3 --blocks 20")
+    let result = try RunResult(of: "--solver simulated --partition 500ms..5s:0,1|2,3 --blocks 20")
     #expect(result.safe && result.live && result.decided >= 20)
     #expect(result.virtualMillis > 5_000)
   }
@@ -54,16 +55,17 @@ struct SimulateTests {
     let small = Session(line: "simulate --blocks 2")
     #expect(small.output.contains("checked by each replica with Z3 "))
     #expect(Session(line: "simulate --blocks 2000 --limit 200ms").output.contains("a model of Z3"))
-    #expect(Session(line: "simulate --blocks 2 --judge simulated").output.contains("a model of Z3"))
-    #expect(!Session(line: "simulate --blocks 2 --judge none").output.contains("checked by"))
-    let wrong = Session(line: "simulate --application store --judge real")
     #expect(
-      wrong.code == .usage && wrong.errors.contains("--judge real: "))
+      Session(line: "simulate --blocks 2 --solver simulated").output.contains("a model of Z3"))
+    #expect(!Session(line: "simulate --blocks 2 --solver none").output.contains("checked by"))
+    let wrong = Session(line: "simulate --application store --solver real")
+    #expect(
+      wrong.code == .usage && wrong.errors.contains("--solver real: "))
   }
 
   @Test(.sweep) func `clients of many replicas receive certified answers`() throws {
     let result = try RunResult(
-      of: "--judge none --replicas 25 --latency uniform:20ms..90ms --blocks 24")
+      of: "--solver none --replicas 25 --latency uniform:20ms..90ms --blocks 24")
     #expect(result.live && result.decided >= 24)
     #expect(result.virtualMillis < 20_000)
   }
@@ -84,7 +86,7 @@ struct SimulateTests {
     #expect(Set(result.evidence.map(\.culprit)).count >= faulty)
 
     var scenario = Scenario()
-    (scenario.application, scenario.judge) = (.ledger, .real)
+    (scenario.application, scenario.solver) = (.ledger, .real)
     scenario.replicas = replicas
     let cluster = try Cluster(scenario.configuration)
     let verifier = Verifier(genesis: cluster.genesis, scheme: cluster.scheme)
@@ -161,12 +163,12 @@ struct SimulateTests {
   // MARK: Text
 
   @Test(.sweep) func `a table lists faulty replicas and their convictions`() throws {
-    let text = Session(line: "simulate --judge simulated --adversary equivocating-leader").output
+    let text = Session(line: "simulate --solver simulated --adversary equivocating-leader").output
     let table = try #require(text.split(separator: "\n\n").last { $0.hasPrefix("faulty") })
     let row = try #require(table.split(separator: "\n").dropFirst().first)
     #expect(row.hasPrefix("r0      equivocating-leader  "))
     #expect(row.contains(" injected, ") && row.contains("  at "))
-    let silent = Session(line: "simulate --judge simulated --adversary silent").output
+    let silent = Session(line: "simulate --solver simulated --adversary silent").output
     #expect(silent.contains("\nr0      silent     ") && silent.contains(" withheld  "))
     #expect(silent.contains("  no\n"))
     #expect(!Session(line: "simulate --blocks 2").output.contains("faulty  "))

@@ -57,7 +57,7 @@ struct StatementChecker {
   private mutating func check(vote statement: Statement) {
     check(statement, at: statement.sequence)
     if statement.kind == .prepare, !approved.contains(statement.digest) {
-      report("unjudged", "a prepare at \(statement.sequence) for a block that wasn't validated")
+      report("unvalidated", "a prepare at \(statement.sequence) for a block that wasn't validated")
     }
     if let left = left[statement.epoch], statement.view < left {
       report(

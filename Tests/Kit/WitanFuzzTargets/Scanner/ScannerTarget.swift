@@ -28,7 +28,7 @@ extension FuzzTarget {
     for case let part? in [shorter, ClaimReduction(whole)?.claim(after: "unsat \(core)")]
     where ClaimContent(part)?.isPart(of: content) == true {
       try expect(
-        !Judge().ruling(on: part).isProved || Judge().ruling(on: whole).counterexample == nil,
+        !Z3Solver().ruling(on: part).isProved || Z3Solver().ruling(on: whole).counterexample == nil,
         "part",
         "a proof of a part would count for a false claim")
     }

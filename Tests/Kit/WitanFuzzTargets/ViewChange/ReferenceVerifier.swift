@@ -2,7 +2,7 @@ import Witan
 import WitanSimulation
 
 /// A plain and slow check of the form and the signatures of view-changes and new-views. The protocol's
-/// specification judges their content.
+/// specification checks their content.
 struct ReferenceVerifier: Sendable {
 
   private let genesis: Genesis

@@ -170,7 +170,7 @@ final class ClaimVerdicts: Sendable {
     for request in block.requests { key += [request.client.bytes] + request.operations }
     if let verdict = known.withLock({ $0[key] }) { return verdict }
     let objection = state.objection(to: block)
-    // Another thread may have judged the same block meanwhile.
+    // Another thread may have checked the same block meanwhile.
     if known.withLock({ $0.updateValue(objection == nil, forKey: key) }) == nil {
       if objection == nil {
         let claims =

@@ -29,7 +29,7 @@ struct WorkedClaimsTests {
     let file = try read(name)
     #expect(!file.claim.title.isEmpty)
     #expect(!file.lacksWitness)
-    let ruling = Judge().ruling(on: file.claim)
+    let ruling = Z3Solver().ruling(on: file.claim)
     #expect(ruling.outcome.word == (try expected(of: name)), "\(ruling)")
     if ruling.outcome.word == "refuted" { #expect(ruling.outcome.reason?.contains(" = ") == true) }
   }

@@ -52,7 +52,7 @@ struct DetectionTests {
   }
 
   @Test("A vote for a block that wasn't validated is reported")
-  func unjudged() throws {
+  func unvalidated() throws {
     let network = TestNetwork.four
     let vote = network.sign(
       Statement(.prepare, epoch: 0, view: 1, sequence: 1, digest: .zero), by: 0)

@@ -46,10 +46,10 @@ public struct FalseVoteDetector: Sendable {
   /// Records a refused block, and returns evidence against all replicas that voted for it. Returns
   /// nothing unless the fault can be shown without a solver.
   public mutating func refuse(
-    _ block: Block, _ examiner: BlockExaminer, asking adjudicator: some Adjudicator
+    _ block: Block, _ examiner: BlockExaminer, asking solver: some ClaimSolver
   ) -> [FalseVote] {
     guard !refused.contains(where: { $0.block.header.digest == block.digest }),
-      let found = Self.findFalseVote(in: block, examiner, asking: adjudicator)
+      let found = Self.findFalseVote(in: block, examiner, asking: solver)
     else { return [] }
     if refused.count >= Self.limits.blocks { refused.removeFirst() }
     refused.append(found)
@@ -57,14 +57,14 @@ public struct FalseVoteDetector: Sendable {
   }
 
   private static func findFalseVote(
-    in block: Block, _ examiner: BlockExaminer, asking adjudicator: some Adjudicator
+    in block: Block, _ examiner: BlockExaminer, asking solver: some ClaimSolver
   ) -> RefusedBlock? {
     if let (_, indexes) = examiner.findFormalError(in: block.requests) {
       return RefusedBlock(block: BlockExcerpt(block, at: indexes))
     }
     for (index, request) in block.requests.enumerated() {
       let claims = ((try? examiner.claims(of: [request])) ?? []).map(\.claim)
-      for (claim, ruling) in zip(claims, adjudicator.rulings(on: claims)) {
+      for (claim, ruling) in zip(claims, solver.rulings(on: claims)) {
         guard let values = ruling.counterexample else { continue }
         return RefusedBlock(
           block: BlockExcerpt(block, at: [index]), counterexample: .init(to: claim, values: values))

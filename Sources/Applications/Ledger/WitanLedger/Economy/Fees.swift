@@ -29,7 +29,7 @@ public struct Fees: Equatable, Sendable, Codable {
   /// The difficulty that corresponds to the first second, which a claim gets with any budget.
   private static let baseDifficulty: UInt64 = 500_000
 
-  /// The deposit for judging claims: the price of the most work that they can cause.
+  /// The deposit for checking claims: the price of the most work that they can cause.
   public func deposit(for claims: [Claim]) -> Amount {
     price(of: claims.reduce(0) { $0 + Self.baseDifficulty + UInt64($1.budget) + UInt64($1.size) })
   }

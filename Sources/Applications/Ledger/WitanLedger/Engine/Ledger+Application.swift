@@ -64,8 +64,8 @@ struct LedgerQueue: RequestQueue {
     queue = ClaimQueue(blockBudget: examiner.rules.blockBudget)
   }
 
-  /// The difficulty of a request's claims, and the budget needed to judge it.
-  func weight(of request: Request, _ rulings: some Adjudicator) -> ClaimQueue.Weight {
+  /// The difficulty of a request's claims, and the budget needed to check it.
+  func weight(of request: Request, _ rulings: some ClaimSolver) -> ClaimQueue.Weight {
     guard let claims = try? examiner.claims(of: [request]) else { return ClaimQueue.Weight() }
     var weight = ClaimQueue.Weight(claims, rulings.rulings(on: claims.map(\.claim)))
     // A claim that only other members have proved uses the block's budget too.

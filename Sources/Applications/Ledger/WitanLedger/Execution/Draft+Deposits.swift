@@ -70,7 +70,7 @@ extension Draft {
 }
 
 extension LedgerOperation {
-  /// The deposit for the claims that replicas judge before they admit the operation.
+  /// The deposit for the claims that replicas check before they admit the operation.
   func requiredDeposit(_ fees: Fees) -> Amount {
     claim.map { fees.deposit(for: [$0.claim]) } ?? 0
   }

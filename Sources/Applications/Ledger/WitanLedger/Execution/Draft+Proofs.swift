@@ -1,9 +1,9 @@
 import Witan
 import WitanProofs
 
-/// Claims that every replica judged before it voted, and votes for invalid blocks.
+/// Claims that every replica checked before it voted, and votes for invalid blocks.
 ///
-/// Execution never runs a solver, so replicas that judged a block and replicas that fetched it
+/// Execution never runs a solver, so replicas that checked a block and replicas that fetched it
 /// later reach the same state.
 extension Draft {
   /// Records a proved claim and marks its spends, once. The oldest deposit determines the author of

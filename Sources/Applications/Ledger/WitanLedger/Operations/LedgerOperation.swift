@@ -23,7 +23,7 @@ public enum LedgerOperation: Equatable, Sendable, CanonicalAsCBOR {
   case formRing([PublicKey])
   /// Attributes the client's theorem to an anonymous member of a ring.
   case attribute(theorem: Digest, ring: Digest, signature: RingSignature)
-  /// Records a claim as proved. Every replica judges it before voting for the block.
+  /// Records a claim as proved. Every replica checks it before voting for the block.
   indirect case prove(SignedClaim)
   /// Submits a vote for an invalid block.
   indirect case denounce(FalseVote)

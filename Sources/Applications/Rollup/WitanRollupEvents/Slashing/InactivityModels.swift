@@ -9,7 +9,7 @@ public struct StreakModel: SlashingModel {
   public init(limit: Int = 8) { self.limit = max(1, limit) }
 
   /// Streaks continue from epoch to epoch.
-  public mutating func judge(_ epoch: EpochView) -> [Slash] {
+  public mutating func slashes(for epoch: EpochView) -> [Slash] {
     epoch.members.compactMap { member in
       if member.isActive { streaks[member.validator] = 0 }
       streaks[member.validator] += member.streak
@@ -27,7 +27,7 @@ public struct RateModel: SlashingModel {
   public let percent: Int
   /// The number of epochs.
   public let window: Int
-  /// Validators with fewer duties aren't judged.
+  /// Validators with fewer duties aren't assessed.
   public let least = 8
   private var due = Tally()
   private var missed = Tally()
@@ -40,7 +40,7 @@ public struct RateModel: SlashingModel {
     self.window = max(1, window)
   }
 
-  public mutating func judge(_ epoch: EpochView) -> [Slash] {
+  public mutating func slashes(for epoch: EpochView) -> [Slash] {
     count += 1
     epochs.append(epoch.members)
     for member in epoch.members {
@@ -85,7 +85,7 @@ public struct LeakModel: SlashingModel {
   }
 
   /// The leak begins with the second epoch in a row without a block on L1.
-  public mutating func judge(_ epoch: EpochView) -> [Slash] {
+  public mutating func slashes(for epoch: EpochView) -> [Slash] {
     quiet = epoch.blocksOnL1 == 0 ? quiet + 1 : 0
     let isLeaking = isSteady || quiet > 1
     return epoch.members.compactMap { member in
@@ -112,7 +112,7 @@ public struct OffenceModel: SlashingModel {
   public init(_ kind: Offence.Kind) { self.kind = kind }
 
   /// One penalty per offence and slot.
-  public func judge(_ epoch: EpochView) -> [Slash] {
+  public func slashes(for epoch: EpochView) -> [Slash] {
     epoch.offences.filter { $0.kind == kind }.map { Slash($0.validator, millionths: 100_000) }
   }
 }

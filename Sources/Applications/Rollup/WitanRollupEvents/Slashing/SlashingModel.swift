@@ -2,11 +2,11 @@ import WitanEvents
 
 /// A rule for slashing validators, applied to a recorded run.
 ///
-/// A model judges each finished epoch. A model with votes is also asked at each slot.
+/// A model assesses each finished epoch. A model with votes is also asked at each slot.
 /// `Documentation/Studies/Rollup.md` shows how to write one.
 public protocol SlashingModel: Sendable {
   /// The penalties for a finished epoch, as the trusted node saw it.
-  mutating func judge(_ epoch: EpochView) -> [Slash]
+  mutating func slashes(for epoch: EpochView) -> [Slash]
 
   /// Lets the proposer of a slot vote, if it is online, and returns the penalties that the vote
   /// completes. `book` has everything that was known by then.
@@ -17,7 +17,7 @@ public protocol SlashingModel: Sendable {
 }
 
 extension SlashingModel {
-  public mutating func judge(_ epoch: EpochView) -> [Slash] { [] }
+  public mutating func slashes(for epoch: EpochView) -> [Slash] { [] }
 
   public mutating func vote(_ voter: NodeID, in slot: UInt32, knowing book: DutyBook) -> [Slash] {
     []

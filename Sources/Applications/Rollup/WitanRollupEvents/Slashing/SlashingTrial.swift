@@ -74,17 +74,17 @@ public struct SlashingTrial: EventView {
     case .slotEnd:
       slots += 1
       end = event.time
-      judge(at: event.time)
+      applySlashes(at: event.time)
       vote(in: event.slot, at: event.time)
     // The recording goes on until L1 is final, long after the last epoch.
-    case .simulationEnd: judge(at: end)
+    case .simulationEnd: applySlashes(at: end)
     case .committeeNarrowed: firstNarrowedEpoch = firstNarrowedEpoch ?? event.value
     default: break
     }
   }
 
-  /// Judges the epochs that have finished since the last call.
-  private mutating func judge(at time: Micros) {
+  /// Assesses the epochs that have finished since the last call.
+  private mutating func applySlashes(at time: Micros) {
     let new = book.heardCount - heard
     heard = book.heardCount
     for back in (0..<new).reversed() {
@@ -92,13 +92,13 @@ public struct SlashingTrial: EventView {
       truth.record(book.epochs[book.overCount - 1 - back], real, book.validators)
       if let view = book.view(back: back, seenBy: node) {
         for index in cases.indices {
-          cases[index].execute(cases[index].model.judge(view), at: time)
+          cases[index].execute(cases[index].model.slashes(for: view), at: time)
         }
       }
       for (position, other) in others.enumerated() {
         guard let view = book.view(back: back, seenBy: other) else { continue }
         for index in cases.indices {
-          let slashes = cases[index].copies[position].judge(view)
+          let slashes = cases[index].copies[position].slashes(for: view)
           cases[index].accused[position].formUnion(slashes.map(\.validator))
         }
       }

@@ -61,7 +61,7 @@ struct BlockExaminerTests {
   }
 
   @Test func `the self-test refuses a solver that proves everything, or nothing`() {
-    struct Credulous: Adjudicator {
+    struct Credulous: ClaimSolver {
       func rulings(on claims: [Claim]) -> [Ruling] { claims.map { _ in Ruling(.proved) } }
     }
     #expect(SolverSelfTest.findProblem() == nil)

@@ -89,7 +89,7 @@ struct FalseVoteTests {
     var detector = FalseVoteDetector()
     let signed = vote(.prepare, for: refused, by: 1).vote
     _ = detector.record(signed)
-    let found = detector.refuse(refused, examiner, asking: Judge())
+    let found = detector.refuse(refused, examiner, asking: Z3Solver())
     #expect(found.count == (isEvidence ? 1 : 0))
     for evidence in found { _ = try evidence.verify(by: verifier, examiner) }
     #expect(fault(FalseVote(vote: signed, block: BlockExcerpt(refused, at: [0]))) == .validBlock)
@@ -116,7 +116,7 @@ struct FalseVoteTests {
     let refuted = try block(of: [[good, good], [good], [good, bad], [good]])
     var detector = FalseVoteDetector()
     _ = detector.record(vote(.prepare, for: refuted, by: 1).vote)
-    #expect(detector.refuse(refuted, examiner, asking: Judge()).map(\.block?.indexes) == [[2]])
+    #expect(detector.refuse(refuted, examiner, asking: Z3Solver()).map(\.block?.indexes) == [[2]])
     let coin = Spend(owner: authority.signer(9).publicKey, thing: SHA256.hash([1]))
     let conflicting = try block(of: [[good], [good]], spends: [coin])
     #expect(examiner.findFormalError(in: conflicting.requests)?.indexes == [0, 1])
@@ -155,21 +155,21 @@ struct FalseVoteTests {
     let late = vote(.prepare, for: invalid, by: 1).vote
     var watch = FalseVoteDetector()
     #expect(watch.record(early) == nil)
-    #expect(watch.refuse(invalid, examiner, asking: Judge()).map(\.culprit) == [0])
-    #expect(watch.refuse(invalid, examiner, asking: Judge()).isEmpty, "it is reported once")
+    #expect(watch.refuse(invalid, examiner, asking: Z3Solver()).map(\.culprit) == [0])
+    #expect(watch.refuse(invalid, examiner, asking: Z3Solver()).isEmpty, "it is reported once")
     #expect(watch.record(late)?.culprit == 1)
     #expect(watch.record(vote(.commit, for: invalid, by: 2).vote) == nil)
     #expect(
-      try watch.refuse(block("(assert false)"), examiner, asking: Judge()).isEmpty,
+      try watch.refuse(block("(assert false)"), examiner, asking: Z3Solver()).isEmpty,
       "its claims hold")
     var full = FalseVoteDetector()
     #expect(full.record(early) == nil)
     let other = try vote(.prepare, for: block("(assert false)"), by: 3).vote
     for _ in 0..<FalseVoteDetector.limits.votes { _ = full.record(other) }
-    #expect(full.refuse(invalid, examiner, asking: Judge()).isEmpty, "the vote was forgotten")
+    #expect(full.refuse(invalid, examiner, asking: Z3Solver()).isEmpty, "the vote was forgotten")
     for number in 0..<FalseVoteDetector.limits.blocks {
       #expect(full.record(late) != nil)
-      _ = try full.refuse(block("(assert (>= \(number) 0))"), examiner, asking: Judge())
+      _ = try full.refuse(block("(assert (>= \(number) 0))"), examiner, asking: Z3Solver())
     }
     #expect(full.record(late) == nil, "the refusal was forgotten")
   }

@@ -6,7 +6,7 @@ import WitanProofs
 import WitanPropertyKit
 
 extension Coalition {
-  private static let judge = CachingAdjudicator(Judge())
+  private static let solver = CachingSolver(Z3Solver())
 
   private static func claim(
     _ number: Int, _ disguise: Move.Disguise = .plain, isHard: Bool = false
@@ -21,7 +21,7 @@ extension Coalition {
 
   /// Z3's difficulty plus half the budget, which stands for a search that would take long.
   private static func outcome(of claim: Claim) -> ClaimOutcome {
-    let difficulty = judge.rulings(on: [claim])[0].difficulty + UInt64(claim.budget / 2)
+    let difficulty = solver.rulings(on: [claim])[0].difficulty + UInt64(claim.budget / 2)
     return ClaimOutcome(claim: claim.digest, .proved, difficulty: difficulty)
   }
 

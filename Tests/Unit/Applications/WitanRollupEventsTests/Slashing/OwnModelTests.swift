@@ -8,7 +8,7 @@ import WitanTestSupport
 // model
 /// Takes 5 % from validators that missed all duties of an epoch.
 struct AbsentForAnEpoch: SlashingModel {
-  func judge(_ epoch: EpochView) -> [Slash] {
+  func slashes(for epoch: EpochView) -> [Slash] {
     epoch.members
       .filter { $0.due >= 3 && $0.missed == $0.due }
       .map { Slash($0.validator, millionths: 50_000) }

@@ -28,9 +28,10 @@ struct ClaimTests {
         (assert (not (<= (div x 2) x)))
 
         """)
-    #expect(Judge().ruling(on: claim).isProved)
+    #expect(Z3Solver().ruling(on: claim).isProved)
     let wrong = try Claim("doubles") { Prove(x + x >= x) }
-    #expect(Judge().ruling(on: wrong).outcome == .refuted("its assertions can all hold: x = (- 1)"))
+    #expect(
+      Z3Solver().ruling(on: wrong).outcome == .refuted("its assertions can all hold: x = (- 1)"))
   }
 
   @Test func `an intent is refuted with a counterexample if a post can be violated`() throws {
@@ -38,9 +39,9 @@ struct ClaimTests {
     let amount = Term.int("amount")
     let posts = [balance - amount >= 0]
     let guarded = Intent("withdraw", guards: [amount > 0, balance >= amount], posts: posts)
-    #expect(try Judge().ruling(on: guarded.claim()).isProved)
+    #expect(try Z3Solver().ruling(on: guarded.claim()).isProved)
     let careless = Intent("withdraw", guards: [amount > 0], posts: posts)
-    let reason = try Judge().ruling(on: careless.claim()).outcome.reason
+    let reason = try Z3Solver().ruling(on: careless.claim()).outcome.reason
     #expect(reason?.contains("amount = ") == true && reason?.contains("balance = ") == true)
   }
 
@@ -48,16 +49,17 @@ struct ClaimTests {
     let amount = Term.int("amount")
     let transfer = Intent.conservation(
       "transfer", accounts: [("alice", .number(0) - amount), ("bob", amount)], guards: [amount > 0])
-    #expect(try Judge().ruling(on: transfer.claim()).isProved)
+    #expect(try Z3Solver().ruling(on: transfer.claim()).isProved)
     let minting = Intent.conservation(
       "mint", accounts: [("alice", .number(0)), ("bob", amount)], guards: [amount > 0])
-    #expect(try Judge().ruling(on: minting.claim()).outcome.reason?.contains("amount = 1") == true)
+    #expect(
+      try Z3Solver().ruling(on: minting.claim()).outcome.reason?.contains("amount = 1") == true)
     // An account that is listed twice has one balance, whatever the others' names.
     for other in ["alice", "alice after"] {
       let twice = Intent.conservation(
         "twice", accounts: [("alice", .number(0) - amount), (other, amount + amount)],
         guards: [amount > 0])
-      #expect(try !Judge().ruling(on: twice.claim()).isProved)
+      #expect(try !Z3Solver().ruling(on: twice.claim()).isProved)
     }
   }
 

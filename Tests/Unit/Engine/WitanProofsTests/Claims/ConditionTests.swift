@@ -30,7 +30,7 @@ struct ConditionTests {
         Assume(Term.int("b") .== b)
         Prove(holds ? term : !term)
       }
-      try expect(Judge().ruling(on: claim).isProved)
+      try expect(Z3Solver().ruling(on: claim).isProved)
     }
   }
 

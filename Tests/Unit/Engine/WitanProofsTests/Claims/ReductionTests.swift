@@ -56,8 +56,8 @@ struct ReductionTests {
       let isAccepted = part.isPart(of: whole)
       // The text for a named assertion depends on whether another one uses its name.
       #expect(isAccepted || other != choices || choices.last == 1)
-      guard Judge().ruling(on: receipt).isProved else { return }
-      let isFalse = Judge().ruling(on: file).isRefuted
+      guard Z3Solver().ruling(on: receipt).isProved else { return }
+      let isFalse = Z3Solver().ruling(on: file).isRefuted
       #expect(!(isAccepted && isFalse))
       draw.cover(atLeast: 0.1, "a proved part was accepted", when: isAccepted)
       draw.cover(atLeast: 0.01, "another meaning made the file false", when: isFalse)
@@ -82,8 +82,8 @@ struct ReductionTests {
     ),
   ])
   func `names that only look alike aren't confused`(proved: String, file: String) throws {
-    #expect(try Judge().ruling(on: claim(proved)).isProved)
-    #expect(try Judge().ruling(on: claim(file)).isRefuted)
+    #expect(try Z3Solver().ruling(on: claim(proved)).isProved)
+    #expect(try Z3Solver().ruling(on: claim(file)).isRefuted)
     let part = try #require(try ClaimContent(claim(proved)))
     #expect(try !part.isPart(of: #require(try ClaimContent(claim(file)))))
   }
@@ -107,7 +107,7 @@ struct ReductionTests {
     #expect(reduction.question.contains(":named a7"))
     let smaller = try #require(reduction.claim(after: "unsat\n(a7)"))
     #expect(String(decoding: smaller.script, as: UTF8.self) == needed.map { $0 + "\n" }.joined())
-    #expect(Judge().ruling(on: smaller).isProved)
+    #expect(Z3Solver().ruling(on: smaller).isProved)
     for output in ["sat\n(a7)", "unknown", "", "unsat\n(a5 a6 a7)", "unsat\n(a99)"] {
       #expect(reduction.claim(after: output) == nil, "\(output)")
     }

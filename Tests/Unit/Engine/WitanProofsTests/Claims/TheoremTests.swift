@@ -20,7 +20,7 @@ struct TheoremTests {
 
   @Test func `T6 comments add no difficulty`() throws {
     let padded = try claim("(assert false)" + String(repeating: ";", count: 64_000))
-    #expect(try Judge().ruling(on: padded) == Judge().ruling(on: claim("(assert false)")))
+    #expect(try Z3Solver().ruling(on: padded) == Z3Solver().ruling(on: claim("(assert false)")))
   }
 
   @Test func `different statements are different theorems`() throws {

@@ -18,7 +18,7 @@ struct DeterminismTests {
   @Test(
     .sweep, .enabled(if: FileManager.default.isExecutableFile(atPath: z3), "install the z3 package")
   )
-  func `the judge agrees with the z3 command`() throws {
+  func `the solver agrees with the z3 command`() throws {
     let process = Process()
     process.executableURL = URL(filePath: Self.z3)
     process.arguments = ["-in"]
@@ -36,7 +36,7 @@ struct DeterminismTests {
       decoding: try output.fileHandleForReading.readToEnd() ?? Data(), as: UTF8.self)
     process.waitUntilExit()
     let lines = answers.split(separator: "\n").map(String.init)
-    let words = Judge().rulings(on: Self.claims).map { ruling in
+    let words = Z3Solver().rulings(on: Self.claims).map { ruling in
       switch ruling.outcome {
       case .proved: "unsat"
       case .refuted: "sat"
@@ -45,7 +45,7 @@ struct DeterminismTests {
     }
     #expect(lines.count == 240)
     for (index, (mine, theirs)) in zip(words, lines).enumerated() {
-      // For products of reals the judge uses an engine that is sound but decides fewer of them.
+      // For products of reals the solver uses an engine that is sound but decides fewer of them.
       if mine.hasPrefix("undecided"), Self.corpus[index].contains("QF_NRA") { continue }
       #expect(mine == theirs, "\(Self.corpus[index])")
     }
@@ -54,12 +54,12 @@ struct DeterminismTests {
 
   @Test func `rulings depend neither on threads nor on the order of claims`() async throws {
     let claims = Array(Self.claims.prefix(isSweeping ? 60 : 24))
-    let alone = Judge().rulings(on: claims)
+    let alone = Z3Solver().rulings(on: claims)
     await withTaskGroup(of: (Int, Ruling).self) { group in
       for round in 0..<3 {
         for index in claims.indices {
           let claim = claims[(index * 7 + round) % claims.count]
-          group.addTask { ((index * 7 + round) % claims.count, Judge().ruling(on: claim)) }
+          group.addTask { ((index * 7 + round) % claims.count, Z3Solver().ruling(on: claim)) }
         }
       }
       for await (index, ruling) in group { #expect(ruling == alone[index]) }
@@ -74,7 +74,7 @@ struct DeterminismTests {
     for budget in [200, 400, 1_000] as [UInt32] {
       for script in scripts {
         let claim = try Claim("small", script: Array(script.utf8), budget: budget)
-        let ruling = Judge().ruling(on: claim)
+        let ruling = Z3Solver().ruling(on: claim)
         guard ruling.isProved else { continue }
         proved += 1
         #expect(ruling.resources <= UInt64(budget), "\(script.prefix(200))")
@@ -100,7 +100,7 @@ struct DeterminismTests {
         }
       }
       let claim = try Claim("pigeons", script: Array(text.utf8))
-      let ruling = Judge().ruling(on: claim)
+      let ruling = Z3Solver().ruling(on: claim)
       #expect(ruling.isProved)
       #expect(ruling.difficulty == ruling.resources + UInt64(claim.tokenCount))
       return ruling

@@ -20,7 +20,7 @@ struct HostileTests {
     ) {
       let folder = HostileTests.folder(of: getppid())
       try #require(FileManager.default.changeCurrentDirectoryPath(folder.path))
-      try HostileTests.judgeAll(folder)
+      try HostileTests.solveAll(folder)
     }
     #expect(result.map { String(decoding: $0.standardOutputContent, as: UTF8.self) } == "")
     #expect(result.map { String(decoding: $0.standardErrorContent, as: UTF8.self) } == "")
@@ -31,10 +31,10 @@ struct HostileTests {
     FileManager.default.temporaryDirectory.appending(path: "witan-hostile-\(process)")
   }
 
-  private static func judgeAll(_ folder: URL) throws {
+  private static func solveAll(_ folder: URL) throws {
     var words: Set<String> = []
     for (attack, script) in HostileScripts.scripts(1_000, seed: 1, folder: folder.path) {
-      let ruling = Judge().ruling(on: try Claim("hostile", script: script, budget: 2_000))
+      let ruling = Z3Solver().ruling(on: try Claim("hostile", script: script, budget: 2_000))
       words.insert(ruling.outcome.word)
       if attack.isCertain {
         #expect(

@@ -5,8 +5,8 @@ import Witan
 @testable import WitanProofs
 
 struct RulingTests {
-  /// Counts the claims that it judges.
-  private final class CountingAdjudicator: Adjudicator {
+  /// Counts the claims that it checks.
+  private final class CountingSolver: ClaimSolver {
     let asked = Mutex(0)
 
     func rulings(on claims: [Claim]) -> [Ruling] {
@@ -18,8 +18,8 @@ struct RulingTests {
   @Test func `a cache keeps reproducible rulings and drops the oldest`()
     throws
   {
-    let counter = CountingAdjudicator()
-    let cache = CachingAdjudicator(counter, limit: 2)
+    let counter = CountingSolver()
+    let cache = CachingSolver(counter, limit: 2)
     let counts = try ["a", "a", "large", "large", "b", "c", "b", "a"].map { title in
       _ = try cache.rulings(on: [Claim(title, script: [])])
       return counter.asked.withLock { $0 }

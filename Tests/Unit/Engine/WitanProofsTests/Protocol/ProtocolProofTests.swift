@@ -6,7 +6,7 @@ import WitanTestSupport
 @testable import WitanProofs
 
 struct ProtocolProofTests {
-  /// The tests of `witan prove` do this in every run of `.ci/run`.
+  /// The tests of `witan prove-protocol` do this in every run of `.ci/run`.
   @Test(.sweep) func `the specification is proved, and each action can happen`() throws {
     let proofs = try ProtocolProof.all().suffix(2)
     for proof in proofs { #expect(proof.isProved, "\(proof.statement): \(proof.found)") }

@@ -201,7 +201,7 @@ struct ScriptTests {
   ])
   func `files of other tools are read`(_ text: String, _ outcomes: String) throws {
     let claims = try ClaimFile.parts(of: Array(text.utf8)).map { try Claim("part", script: $0) }
-    #expect(Judge().rulings(on: claims).map(\.outcome.word).joined(separator: " ") == outcomes)
+    #expect(Z3Solver().rulings(on: claims).map(\.outcome.word).joined(separator: " ") == outcomes)
   }
 
   @Test func `invalid UTF-8 is reported with its position`() {

@@ -53,8 +53,10 @@ struct StrictReadingTests {
       (declare-datatype L ((nil) (cons (head Int) (tail L))))(define-fun-rec f ((n Int) (m Int) (l L)) Int \(body))
       """
     func outcome(_ assertion: String) throws -> String {
-      Judge().ruling(on: try Claim("f", script: Array("\(definitions)(assert \(assertion))".utf8)))
-        .outcome.word
+      Z3Solver().ruling(
+        on: try Claim("f", script: Array("\(definitions)(assert \(assertion))".utf8))
+      )
+      .outcome.word
     }
     #expect(try outcome("(distinct (f 0 0 nil) 0)") == (terminates ? "proved" : "rejected"))
     #expect(try outcome("(let ((f 0)) (= f 0))") == "refuted")

@@ -19,12 +19,12 @@ struct EmbeddingTests {
     #expect(try solver.unsatCore() == ["fixed fee", "fixed total", "high price"])
   }
 
-  @Test func `a claim built from terms can be judged`() throws {
+  @Test func `a claim built from terms can be checked`() throws {
     let table = Term.variable("table", .array(from: .int, to: .bits(8)))
     let (index, value) = (Term.int("place"), Term.bits("value", width: 8))
     let claim = try Claim("an array returns the value that was stored") {
       Prove(table.setting(index, to: value)[index] .== value)
     }
-    #expect(Judge().ruling(on: claim).isProved)
+    #expect(Z3Solver().ruling(on: claim).isProved)
   }
 }

@@ -46,7 +46,7 @@ struct HookTests {
     let digest: Digest
     let title: String
     let budget: UInt32
-    func judgeInThisProcess() -> Ruling { Ruling(.proved) }
+    func solveInThisProcess() -> Ruling { Ruling(.proved) }
   }
 
   @Test func `a revision may add, keep and pass on each hook`() throws {

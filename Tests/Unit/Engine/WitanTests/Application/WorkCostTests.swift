@@ -68,7 +68,7 @@ struct WorkCostTests {
       let digest = Digest.zero
       let title = "riddle"
       let budget: UInt32 = 4_000_000
-      func judgeInThisProcess() -> Ruling { Ruling(.proved) }
+      func solveInThisProcess() -> Ruling { Ruling(.proved) }
     }
     struct Sphinx: ReplicatedApplication {
       static let settings = Settings(name: "sphinx")

@@ -68,7 +68,7 @@ struct ManualCluster: MessageForger {
     }
 
     func ruling(on claim: any Provable) -> Ruling {
-      solverOutcome.map { Ruling($0) } ?? claim.judgeInThisProcess()
+      solverOutcome.map { Ruling($0) } ?? claim.solveInThisProcess()
     }
 
     var replica: Replica {

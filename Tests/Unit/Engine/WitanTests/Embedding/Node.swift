@@ -106,7 +106,7 @@ struct Node<World: Environment> {
     case .checkInBackground(let frames):
       for frame in frames { host.handle(.checked(frame.checked()), at: world.now) }
     case .query(let job): return job.answer()
-    case .solve(let job): return job.finished(with: job.claim.judgeInThisProcess())
+    case .solve(let job): return job.finished(with: job.claim.solveInThisProcess())
     case .ask, .report: break
     }
     return nil

@@ -134,7 +134,7 @@ struct Participant {
     self.seat = seat
     self.host = host
     self.digests = digests
-    self.host.delegated = .judging
+    self.host.delegated = .validation
     perform()
   }
 

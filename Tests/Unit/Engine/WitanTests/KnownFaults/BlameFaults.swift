@@ -78,7 +78,7 @@ struct BlameFaults {
 
   // Red if the time for a request's admission counts against the leader.
   @Test("F44: a request whose admission takes long causes no view change")
-  func f44SlowJudges() throws {
+  func f44SlowValidation() throws {
     var cluster = try ManualCluster()
     cluster.withhold(.offer)
     try cluster.submit(cluster.request(1))

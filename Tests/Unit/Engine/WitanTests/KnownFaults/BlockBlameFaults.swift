@@ -8,14 +8,14 @@ import WitanCrypto
 struct BlockBlameFaults {
   // Red if the time for a request's admission isn't added to the time for its block.
   @Test("F44: a leader gets time for verdicts on requests that it admitted before")
-  func f44JudgedBefore() throws {
+  func f44ValidatedBefore() throws {
     var cluster = try ManualCluster()
     cluster.withhold(.offer)
     try cluster.submit(cluster.request(1), to: [0])
     cluster.elapse(.seconds(1))
-    let judged = cluster.withheld
+    let validations = cluster.withheld
     cluster.withhold(.validate, at: [1, 2, 3])
-    for (index, question) in judged {
+    for (index, question) in validations {
       guard let response = cluster.nodes[index].host.respond(to: question) else { continue }
       cluster.handle(.response(response), at: index)
     }

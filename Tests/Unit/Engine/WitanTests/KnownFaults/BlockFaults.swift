@@ -53,7 +53,7 @@ struct BlockFaults {
     }
   }
 
-  // Red if `SessionTable.judge` accepts a number at or below the last one.
+  // Red if `SessionTable.treatment` accepts a number at or below the last one.
   @Test("F12: a request that is decided twice is executed once")
   func f12ReplaysDontRun() throws {
     var cluster = try ManualCluster(faulty: [0, 1, 2])
@@ -89,7 +89,7 @@ struct BlockFaults {
     #expect(Set(cluster.results(for: request, from: 3)) == [.previous(nil)])
   }
 
-  // Red if `SessionTable.judge` compares only the numbers.
+  // Red if `SessionTable.treatment` compares only the numbers.
   @Test("F13, OSDI §4.1: a repeated request gets its own cached reply, and no other does")
   func f13CachedRepliesAreTheirRequests() throws {
     var cluster = try ManualCluster()

@@ -167,7 +167,7 @@ private struct GovernanceTests {
         chain: .zero)
     }
     func served(_ operation: [UInt8]) -> [UInt64] {
-      [0, 10, 20, 21].filter { table.judge(request(operation, by: $0), at: 1) == .run }
+      [0, 10, 20, 21].filter { table.treatment(of: request(operation, by: $0), at: 1) == .run }
     }
     #expect(served([1]) == [0, 10, 20] && served(NetworkChange.cancel.operation) == [0, 10])
     for change in [NetworkChange.permit([Self.key(21)]), .revoke([Self.key(20)])] {

@@ -186,7 +186,7 @@ struct BookkeepingTests {
       let digest: Digest
       let title = ""
       let budget: UInt32 = 1
-      func judgeInThisProcess() -> Ruling { Ruling(.proved) }
+      func solveInThisProcess() -> Ruling { Ruling(.proved) }
     }
     let fromBestToWorst: [Ruling.Outcome] = [
       .proved, .undecided(.overBudget), .rejected(.unavailable("")), .refuted(""),
@@ -202,7 +202,7 @@ struct BookkeepingTests {
         switch ProofRequirement(claims).finding(under: rulings) {
         case .proved: 0
         case .inconclusive: 1
-        case .unjudged: 2
+        case .unsolved: 2
         case .refused: 3
         }
       #expect(rank == ranks.max())

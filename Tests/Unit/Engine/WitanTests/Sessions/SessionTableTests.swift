@@ -28,12 +28,12 @@ struct SessionTableTests {
     _ request: Request, at sequence: SequenceNumber, in table: inout SessionTable
   ) -> SessionTable.Treatment {
     table.evict(at: sequence)
-    let judgement = table.judge(request, at: sequence)
-    if judgement == .run {
+    let treatment = table.treatment(of: request, at: sequence)
+    if treatment == .run {
       let outcome = Outcome.result([UInt8(truncatingIfNeeded: request.number)])
       table.record(request, outcome: outcome, at: sequence)
     }
-    return judgement
+    return treatment
   }
 
   @Test("Long results take several places")
@@ -44,7 +44,7 @@ struct SessionTableTests {
     }
     #expect(table.count == 10)
     table.evict(at: 9)
-    #expect(table.count == 0 && table.judge(request, at: 9) == .refused(.forgotten))
+    #expect(table.count == 0 && table.treatment(of: request, at: 9) == .refused(.forgotten))
   }
 
   @Test("Strangers can neither void an approval nor revive it", arguments: [false, true])
@@ -62,7 +62,7 @@ struct SessionTableTests {
       execute(request, at: SequenceNumber(stranger), in: &table)
     }
     #expect(table.floor > approval.expiry)
-    #expect(table.judge(approval, at: 30) == (isVoided ? .refused(.stale) : .run))
+    #expect(table.treatment(of: approval, at: 30) == (isVoided ? .refused(.stale) : .run))
   }
 
   // MARK: Repetition
@@ -116,17 +116,19 @@ struct SessionTableTests {
   @Test("A request runs until its expiry, which may not exceed the horizon")
   func expiry() {
     let table = table(horizon: 128)
-    func judge(_ expiry: SequenceNumber, at sequence: SequenceNumber) -> SessionTable.Treatment {
-      table.judge(network.request(expiry: expiry), at: sequence)
+    func treatment(withExpiry expiry: SequenceNumber, at sequence: SequenceNumber)
+      -> SessionTable.Treatment
+    {
+      table.treatment(of: network.request(expiry: expiry), at: sequence)
     }
-    #expect(judge(10, at: 10) == .run)
-    #expect(judge(10, at: 11) == .refused(.expired))
-    #expect(judge(0, at: 1) == .refused(.expired))
-    #expect(judge(138, at: 10) == .run)
-    #expect(judge(139, at: 10) == .refused(.expired))
+    #expect(treatment(withExpiry: 10, at: 10) == .run)
+    #expect(treatment(withExpiry: 10, at: 11) == .refused(.expired))
+    #expect(treatment(withExpiry: 0, at: 1) == .refused(.expired))
+    #expect(treatment(withExpiry: 138, at: 10) == .run)
+    #expect(treatment(withExpiry: 139, at: 10) == .refused(.expired))
     let last = SequenceNumber(.max)
-    #expect(judge(last, at: 1) == .refused(.expired))
-    #expect(judge(last, at: last) == .run)
+    #expect(treatment(withExpiry: last, at: 1) == .refused(.expired))
+    #expect(treatment(withExpiry: last, at: last) == .run)
   }
 
   // MARK: Eviction
@@ -194,10 +196,10 @@ struct SessionTableTests {
           expiry: sequence.advanced(by: 15 + draw.choice(upTo: 17)), operations: [step.encoded])
         sent.append(request)
       }
-      let judgement = execute(request, at: sequence, in: &table)
-      #expect(judgement == execute(request, at: sequence, in: &other))
-      if judgement == .run { #expect(ran.insert(request.digest).inserted) }
-      if judgement == .refused(.forgotten), ran.contains(request.digest) { forgotten += 1 }
+      let treatment = execute(request, at: sequence, in: &table)
+      #expect(treatment == execute(request, at: sequence, in: &other))
+      if treatment == .run { #expect(ran.insert(request.digest).inserted) }
+      if treatment == .refused(.forgotten), ran.contains(request.digest) { forgotten += 1 }
       guard step.isMultiple(of: 37) else { continue }
       table.flush()
       other.flush()

@@ -55,9 +55,9 @@ import WitanPropertyKit
         "(assert false)", "(declare-const x Int)(assert (> x 3))",
         "(set-logic QF_BV)(declare-const a (_ BitVec 8))(assert (not (= (bvadd a a) (bvmul a #x02))))",
       ].map { try Claim("c", script: Array($0.utf8)) }
-      let outside = Judge().rulings(on: claims)
+      let outside = Z3Solver().rulings(on: claims)
       witan_confine(64 << 30)
-      exit(Judge().rulings(on: claims) == outside ? 0 : 1)
+      exit(Z3Solver().rulings(on: claims) == outside ? 0 : 1)
     }
   }
 }

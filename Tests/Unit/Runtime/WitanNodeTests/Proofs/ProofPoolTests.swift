@@ -17,7 +17,7 @@ import WitanTestSupport
 struct ProofPoolTests {
   private func pool(lanes: Int = 2) throws -> ProofPool {
     ProofPool(
-      .processes(executable: try #require(workerExecutable), arguments: ["judge-worker"]),
+      .processes(executable: try #require(workerExecutable), arguments: ["solver-worker"]),
       lanes: lanes)
   }
 
@@ -49,7 +49,7 @@ struct ProofPoolTests {
           "witness", script: Array("(declare-const x Int)(assert (> x 3))".utf8),
           expectation: .satisfiable(witness: Array("(define-fun x () Int 4)".utf8))),
       ]
-    let here = Judge().rulings(on: claims)
+    let here = Z3Solver().rulings(on: claims)
     #expect(try pool().rulings(on: claims) == here)
     #expect(ProofPool(.none, lanes: 3).rulings(on: claims) == here)
     #expect(Set(here.map(\.outcome.word)) == ["proved", "refuted", "rejected", "undecided"])
@@ -67,7 +67,7 @@ struct ProofPoolTests {
       (define-fun g ((z Int)) Int \(nested("f", 400, "z")))(assert (= 3 \(nested("g", 4, "0"))))
       (assert (xor p q))(assert (or p (not q)))(assert (or (not p) q))
       """)
-    let command = "\(setting); exec \(try #require(workerExecutable)) judge-worker"
+    let command = "\(setting); exec \(try #require(workerExecutable)) solver-worker"
     let pool = ProofPool(.processes(executable: "/bin/sh", arguments: ["-c", command]), lanes: 1)
     let rulings = pool.rulings(on: [deep])
     #expect(rulings.map(\.outcome) == [.proved])
@@ -82,8 +82,8 @@ struct ProofPoolTests {
     let killed = Mutex<Set<pid_t>>([])
     let batches = stride(from: 0, to: claims.count, by: 5)
     for first in batches {
-      pool.judge(Array(claims[first..<first + 5])) { rulings in
-        // The other lane is judging meanwhile.
+      pool.solve(Array(claims[first..<first + 5])) { rulings in
+        // The other lane is checking meanwhile.
         for worker in first % 15 == 0 ? pool.workers : [] {
           kill(worker, SIGKILL)
           killed.withLock { _ = $0.insert(worker) }
@@ -96,7 +96,7 @@ struct ProofPoolTests {
     #expect(batches.flatMap { rulings[$0] ?? [] } == here)
   }
 
-  @Test(.sweep) func `a claim that exhausts memory is rejected, and others are judged`() throws {
+  @Test(.sweep) func `a claim that exhausts memory is rejected, and others are checked`() throws {
     // Products of 8,192 bits need more memory than a worker has.
     let greedy = try claim(
       0,
@@ -131,7 +131,7 @@ struct ProofPoolTests {
     let endless = try claim(0, script, budget: isShort ? 1_000_000_000 : 1_000)
     let results = ConditionLock<[Ruling]?>(nil)
     let pool = try pool(lanes: 1)
-    pool.judge([endless], isShort: isShort) { rulings in
+    pool.solve([endless], isShort: isShort) { rulings in
       results.enter { $0 = rulings.map(\.ruling) }
     }
     let rulings = results.wait { $0 }
@@ -140,13 +140,13 @@ struct ProofPoolTests {
     #expect(try pool.rulings(on: [claim(1)])[0].isProved)
   }
 
-  @Test(.urgent) func `a claim whose worker is frozen is judged by another`() async throws {
+  @Test(.urgent) func `a claim whose worker is frozen is checked by another`() async throws {
     let pool = try pool(lanes: 1)
     let asked = [try claim(1)]
     #expect(pool.rulings(on: asked)[0].isProved)
     for worker in pool.workers { kill(worker, SIGSTOP) }
     let rulings: [Ruling] = await withCheckedContinuation { results in
-      pool.judge(asked) { results.resume(returning: $0.map(\.ruling)) }
+      pool.solve(asked) { results.resume(returning: $0.map(\.ruling)) }
     }
     withExtendedLifetime(pool) { #expect(rulings.map(\.outcome) == [.proved]) }
   }
@@ -161,7 +161,7 @@ struct ProofPoolTests {
     let silent = ProofPool(.processes(executable: "/bin/sleep", arguments: ["600"]), lanes: 1)
     let asked = [try claim(1)]
     let rulings: [Ruling] = await withCheckedContinuation { results in
-      silent.judge(asked) { results.resume(returning: $0.map(\.ruling)) }
+      silent.solve(asked) { results.resume(returning: $0.map(\.ruling)) }
     }
     #expect(rulings.map(\.outcome) == [.rejected(.unavailable("the solver has stalled"))])
     // A released pool aborts its current claims.
@@ -171,12 +171,12 @@ struct ProofPoolTests {
   @Test(.urgent) func `a worker that gets little processor time is waited for`() async throws {
     let starved = """
       for second in $(seq 21); do sleep 1; done
-      exec \(try #require(workerExecutable)) judge-worker
+      exec \(try #require(workerExecutable)) solver-worker
       """
     let pool = ProofPool(.processes(executable: "/bin/sh", arguments: ["-c", starved]), lanes: 1)
     let asked = [try Claim("small", script: Array("(assert false)".utf8), budget: 1_000)]
     let rulings: [Ruling] = await withCheckedContinuation { results in
-      pool.judge(asked) { results.resume(returning: $0.map(\.ruling)) }
+      pool.solve(asked) { results.resume(returning: $0.map(\.ruling)) }
     }
     withExtendedLifetime(pool) { #expect(rulings.map(\.outcome) == [.proved]) }
   }
@@ -197,7 +197,7 @@ struct ProofPoolTests {
     defer { unlink(starts) }
     let twice = """
       echo >>\(starts); [ $(wc -l <\(starts)) -gt 2 ] || kill -SEGV $$
-      exec \(try #require(workerExecutable)) judge-worker
+      exec \(try #require(workerExecutable)) solver-worker
       """
     #expect(try ruling(twice) == .rejected(.crashed(signal: SIGSEGV)))
     #expect(try ruling("kill -SEGV $$")?.reason?.contains("may be damaged") == true)
@@ -226,7 +226,7 @@ struct ProofPoolTests {
         try Claim("claim \($0)", script: Array("(assert (distinct \($0) \($0)))".utf8))
       }
       // Exclude memory that the first claim allocates permanently.
-      _ = Judge().rulings(on: Array(claims.prefix(1)))
+      _ = Z3Solver().rulings(on: Array(claims.prefix(1)))
       FreedMemory.giveBack()
       let before = Self.resident("self")
       let pool = ProofPool(.none, lanes: 4)

@@ -28,7 +28,7 @@ struct AdversaryTests {
         """)
     if needsViewChange { scenario.faults.append(Fault(.pause([0]), from: 0, until: .seconds(2))) }
     if ["claim-ambush", "endless-claims", "always-proved"].contains(name) {
-      scenario.judge = .simulated
+      scenario.solver = .simulated
     }
     if name == "flooding-peer" { scenario.adversaries[0].trigger = Trigger(chance: 0.25) }
     return scenario
@@ -41,7 +41,8 @@ struct AdversaryTests {
       counts.withheld > 0
     case "crash-repeat": counts.crashes > 0
     case "slow-leader", "rival-proposals": counts.delayed > 0
-    case "censoring-leader", "epoch-churn", "wrong-verdicts", "always-proved": counts.misjudged > 0
+    case "censoring-leader", "epoch-churn", "wrong-verdicts", "always-proved":
+      counts.wrongVerdicts > 0
     // Name a new adversary above, unless it makes messages up.
     default: counts.fabricated > 0
     }

@@ -45,10 +45,10 @@ struct DrawingTests {
     #expect(share { !$0.faults.isEmpty && !$0.adversaries.isEmpty } > 0.3)
     #expect(share { $0.faults.isEmpty && $0.adversaries.isEmpty } > 0.001)
     // Few scenarios check claims, fewer with Z3, and many of their adversaries attack claims.
-    let judged = drawn.filter { $0.features.contains(.judgedClaims) }
-    #expect(judged.allSatisfy { $0.application == .ledger && $0.replicas <= 7 })
-    #expect(judged.count < 80 && judged.contains { $0.judge == .real })
-    let faulty = judged.filter { !$0.cast.isEmpty }
+    let solved = drawn.filter { $0.features.contains(.solvedClaims) }
+    #expect(solved.allSatisfy { $0.application == .ledger && $0.replicas <= 7 })
+    #expect(solved.count < 80 && solved.contains { $0.solver == .real })
+    let faulty = solved.filter { !$0.cast.isEmpty }
     let aboutClaims = faulty.filter {
       !Set($0.cast).isDisjoint(with: ["invalid-blocks", "wrong-verdicts"])
     }

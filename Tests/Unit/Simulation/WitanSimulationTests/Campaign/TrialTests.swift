@@ -57,9 +57,9 @@ struct TrialTests {
       ),
       ("adversary equivocating-leader on 0", [.evidence]),
       ("adversary invalid-blocks on 0", [.blockRefused]),
-      ("application ledger\njudge simulated\noperations 1\nblocks 10", [.claimPaid]),
+      ("application ledger\nsolver simulated\noperations 1\nblocks 10", [.claimPaid]),
       (
-        "application ledger\njudge simulated\noperations 1\nblocks 8\nreplicas 7\nview-timeout 300ms\n"
+        "application ledger\nsolver simulated\noperations 1\nblocks 8\nreplicas 7\nview-timeout 300ms\n"
           + "adversary invalid-blocks on 0\nadversary wrong-verdicts on 1 in coalition 1",
         [.falseVote, .blockRefused]
       ),

@@ -9,7 +9,7 @@ struct MechanismTests {
   private var observations: [Observation] = []
 
   init() throws {
-    let scenario = try Scenario(parsing: "application mixed\njudge simulated\nfollowers 1")
+    let scenario = try Scenario(parsing: "application mixed\nsolver simulated\nfollowers 1")
     var run = try Run(scenario)
     var all: [Observation] = []
     context = run.oracle.context

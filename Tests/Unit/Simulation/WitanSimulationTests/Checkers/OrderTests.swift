@@ -166,7 +166,7 @@ struct OrderTests {
 
   @Test func `a block that the application rejects is detected`() throws {
     var checker = ValidityChecker(recording.context)
-    checker.judge = { $0.header.height == 3 ? .invalid(InvalidBlockError("third")) : .valid }
+    checker.validate = { $0.header.height == 3 ? .invalid(InvalidBlockError("third")) : .valid }
     for observation in recording.observations { checker.observe(observation) }
     #expect(checker.violations.map(\.sequence) == [3])
     #expect(checker.violations.first?.kind == .invalid)

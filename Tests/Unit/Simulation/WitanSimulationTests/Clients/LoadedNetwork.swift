@@ -49,7 +49,7 @@ struct LoadedNetwork {
     configuration.parameters = Parameters()
     configuration.conditions.quality.latency = .uniform(low: 1_000, high: 10_000)
     configuration.application = .mixed
-    configuration.judging = .simulated
+    configuration.solverKind = .simulated
     configuration.delivery = .inbox
     configuration.costs = .measured
     configuration.executionTime = .uniform(low: 0, high: 200)

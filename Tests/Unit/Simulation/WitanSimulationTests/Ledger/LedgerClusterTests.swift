@@ -13,7 +13,7 @@ struct LedgerClusterTests {
   ) throws -> Run {
     var scenario = Scenario()
     scenario.application = .ledger
-    scenario.judge = .simulated
+    scenario.solver = .simulated
     scenario.operations = 1
     scenario.clients = 3
     scenario.blocks = blocks
@@ -77,7 +77,7 @@ struct LedgerClusterTests {
   ) throws {
     let run = try run(150) {
       $0.seed = seed
-      $0.judge = .none
+      $0.solver = .none
       $0.adversaries = [AdversaryRole(.forge([.manifest, .chunk]), machines: [1])]
       $0.faults = [
         Fault(.crash([3]), from: .milliseconds(300), until: .seconds(4))

@@ -47,7 +47,7 @@ struct ValidationTimeTests {
 
   @Test(arguments: ["save-time", "query-time", "solver-time"])
   func `work on other threads takes its time`(setting: String) throws {
-    let text = "checkpoint 2\nwindow 4\njudge simulated\n"
+    let text = "checkpoint 2\nwindow 4\nsolver simulated\n"
     let spans = try [text, text + "\(setting) 400ms"].map { text in
       let trial = try Trial(of: Scenario(parsing: text, in: Catalogue()))
       #expect(trial.verdict == nil)

@@ -50,7 +50,7 @@ struct StoryRun {
 
   var digest: Digest { run.cluster.statistics.digest }
 
-  // MARK: ClaimJudge
+  // MARK: SolverKind
 
   /// Descriptions of unmet expectations.
   mutating func flaws(in expectations: [Story.Expectation]) -> [String] {

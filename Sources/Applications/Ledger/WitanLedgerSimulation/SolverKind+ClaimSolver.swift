@@ -3,18 +3,18 @@ import WitanLedger
 import WitanProofs
 import WitanSimulation
 
-extension ClaimJudge {
+extension SolverKind {
   /// The rulings are the same in all runs, so they share a cache.
-  var adjudicator: CachingAdjudicator { self == .real ? Self.solver : Self.model }
+  var instance: CachingSolver { self == .real ? Self.z3 : Self.model }
 
-  private static let solver = CachingAdjudicator(Judge())
-  private static let model = CachingAdjudicator(SimulatedAdjudicator())
+  private static let z3 = CachingSolver(Z3Solver())
+  private static let model = CachingSolver(SimulatedSolver())
 }
 
 /// Trusts the status that a claim's script declares in `(set-info :status …)`, and derives the
 /// difficulty from the claim's digest. Its `:source` is the counterexample.
 /// It replaces Z3 where claims only need an outcome.
-package struct SimulatedAdjudicator: Adjudicator {
+package struct SimulatedSolver: ClaimSolver {
   package init() {}
 
   package func rulings(on claims: [Claim]) -> [Ruling] { claims.map(ruling) }

@@ -1,6 +1,6 @@
 /// Selects the solver that decides claims, the logical statements that a scenario's clients add to
 /// their commands.
-public enum ClaimJudge: String, CaseIterable, Hashable, Sendable {
+public enum SolverKind: String, CaseIterable, Hashable, Sendable {
   /// Clients send no claims.
   case none
   /// A stand-in for the solver decides. Each claim itself says whether it is true.

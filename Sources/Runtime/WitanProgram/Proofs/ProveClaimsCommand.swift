@@ -4,8 +4,8 @@ import WitanNodeProofs
 import WitanProofs
 import WitanText
 
-/// `witan judge`
-package enum JudgeCommand {
+/// `witan prove-claims`
+package enum ProveClaimsCommand {
   struct Options: Sendable {
     var files: [String] = []
     var expected: Expected?
@@ -17,7 +17,7 @@ package enum JudgeCommand {
     "A claim asserts the negation of its goal: (assert (not GOAL)). Values with which its assertions can all hold are a counterexample to that goal."
 
   package static let command: Command = Command(
-    "judge", .prove, "check claims with Z3",
+    "prove-claims", .prove, "prove claims with Z3, without a network",
     discussion: [
       "A claim is a file in SMT-LIB 2. It is proved if its assertions are unsatisfiable or, if it "
         + "asserts sat, satisfiable. Each claim is checked in a separate process. Exits with 1 unless "
@@ -38,24 +38,24 @@ package enum JudgeCommand {
     ],
     examples: [
       Example(
-        "witan judge Tests/Examples/Claims/01-even-squares.smt2",
+        "witan prove-claims Tests/Examples/Claims/01-even-squares.smt2",
         "checks that the assertions contradict each other"),
       Example(
-        "witan judge --expect sat Tests/Examples/Claims/29-send-more-money.smt2",
+        "witan prove-claims --expect sat Tests/Examples/Claims/29-send-more-money.smt2",
         "checks that the assertions have a solution"),
-      Example("echo '(assert false)' | witan judge -", "checks a claim from a pipe"),
+      Example("echo '(assert false)' | witan prove-claims -", "checks a claim from a pipe"),
     ],
     run: run)
 
   private static func run(_ options: Options, _ output: Output) throws -> ExitCode {
-    let adjudicator = ProofPool(lanes: options.jobs)
+    let solver = ProofPool(lanes: options.jobs)
     var results: [(name: String, finding: String, measuredRuling: MeasuredRuling?)] = []
     var claims: [(index: Int, claim: Claim)] = []
     for path in options.files {
       for result in try GivenClaim.read(path, budget: options.budget, options.expected) {
         switch result {
         case .success(let given):
-          switch try given.completed(by: adjudicator) {
+          switch try given.completed(by: solver) {
           case .claim(let claim):
             claims.append((results.count, claim))
             results.append((given.name, claim.expectation.finding, nil))
@@ -67,7 +67,7 @@ package enum JudgeCommand {
         }
       }
     }
-    let heard = adjudicator.measuredRulings(
+    let heard = solver.measuredRulings(
       on: claims.map(\.claim))
     for ((index, _), measuredRuling) in zip(claims, heard) {
       results[index].measuredRuling = measuredRuling

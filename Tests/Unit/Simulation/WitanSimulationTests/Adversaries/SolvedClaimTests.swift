@@ -8,12 +8,12 @@ import WitanTestSupport
 @testable import WitanSimulation
 
 /// Replicas check claims before they vote.
-struct JudgedClaimTests {
+struct SolvedClaimTests {
   private func scenario(
-    _ judge: ClaimJudge, attackers: [(String, NodeSet)] = [], replicas: Int = 4, seed: UInt64 = 1
+    _ solver: SolverKind, attackers: [(String, NodeSet)] = [], replicas: Int = 4, seed: UInt64 = 1
   ) -> Scenario {
     var scenario = Scenario()
-    (scenario.application, scenario.judge) = (.ledger, judge)
+    (scenario.application, scenario.solver) = (.ledger, solver)
     (scenario.replicas, scenario.blocks, scenario.operations) = (replicas, 4, 1)
     scenario.viewTimeout = .milliseconds(300)
     scenario.adversaries = attackers.map { AdversaryRole($0.0, machines: $0.1) }
@@ -31,9 +31,9 @@ struct JudgedClaimTests {
     return count
   }
 
-  @Test(arguments: [ClaimJudge.real, .simulated])
-  func `claims are proved, settled and rewarded`(_ judge: ClaimJudge) throws {
-    var scenario = scenario(judge)
+  @Test(arguments: [SolverKind.real, .simulated])
+  func `claims are proved, settled and rewarded`(_ solver: SolverKind) throws {
+    var scenario = scenario(solver)
     scenario.blocks = 8
     var run = try Run(scenario)
     #expect(run.complete(scenario).isComplete)
@@ -42,9 +42,9 @@ struct JudgedClaimTests {
     #expect(try #require(run.bestLedger).supply().rewarded > 0)
   }
 
-  @Test func `Z3 and the simulated adjudicator lead to the same blocks`() throws {
-    let digests = try [ClaimJudge.real, .simulated].map { judge in
-      let scenario = scenario(judge)
+  @Test func `Z3 and the simulated solver lead to the same blocks`() throws {
+    let digests = try [SolverKind.real, .simulated].map { solver in
+      let scenario = scenario(solver)
       var run = try Run(scenario)
       var requests: [Int] = []
       _ = run.complete(scenario, onDecision: { requests.append($0.requests) })
@@ -56,7 +56,7 @@ struct JudgedClaimTests {
   @Test func `a leader that proposes false claims is rejected and slashed`() throws {
     var reasons: Set<String> = []
     var blamed = 0
-    // Z3 checks the first few; the simulated adjudicator gives the same rulings.
+    // Z3 checks the first few; the simulated solver gives the same rulings.
     for seed in UInt64(1)...12 {
       var scenario = scenario(
         seed <= 2 ? .real : .simulated, attackers: [("invalid-blocks", [0])], seed: seed)
@@ -100,9 +100,9 @@ struct JudgedClaimTests {
     #expect(slashed == [1])
   }
 
-  @Test(arguments: [ClaimJudge.real, .simulated])
-  func `a member that always says proved is named and slashed`(_ judge: ClaimJudge) throws {
-    var scenario = scenario(judge, attackers: [("always-proved", [3])])
+  @Test(arguments: [SolverKind.real, .simulated])
+  func `a member that always says proved is named and slashed`(_ solver: SolverKind) throws {
+    var scenario = scenario(solver, attackers: [("always-proved", [3])])
     scenario.blocks = 30
     var run = try Run(scenario)
     #expect(run.complete(scenario).isComplete)
@@ -149,7 +149,7 @@ struct JudgedClaimTests {
 
   @Test func `claims can't be checked without a ledger`() {
     var scenario = Scenario()
-    scenario.judge = .real
+    scenario.solver = .real
     #expect(scenario.flaw?.problem == "the store application has no claims")
   }
 }

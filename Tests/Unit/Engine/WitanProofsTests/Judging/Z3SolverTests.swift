@@ -5,15 +5,15 @@ import WitanPropertyKit
 
 @testable import WitanProofs
 
-struct JudgeTests {
+struct Z3SolverTests {
   private func ruling(_ script: String, budget: UInt32 = 1_000_000) throws -> Ruling {
-    Judge().ruling(on: try Claim("test", script: Array(script.utf8), budget: budget))
+    Z3Solver().ruling(on: try Claim("test", script: Array(script.utf8), budget: budget))
   }
 
   private func ruling(_ script: String, witness: String) throws -> Ruling {
     let claim = try Claim(
       "test", script: Array(script.utf8), expectation: .satisfiable(witness: Array(witness.utf8)))
-    return Judge().ruling(on: claim)
+    return Z3Solver().ruling(on: claim)
   }
 
   @Test func `a claim is proved if its assertions contradict each other`() throws {
@@ -305,11 +305,11 @@ struct JudgeTests {
         graph += "(assert (distinct (color \(vertex)) (color \((vertex + distance) % 150))))"
       }
     }
-    let witness = try #require(try Judge().witness(of: Script(graph), budget: 1_000_000))
+    let witness = try #require(try Z3Solver().witness(of: Script(graph), budget: 1_000_000))
     let claim = try Claim(
       "colors", script: Array(graph.utf8), expectation: .satisfiable(witness: witness),
       budget: 10_000_000)
-    #expect(Judge().ruling(on: claim).isProved)
+    #expect(Z3Solver().ruling(on: claim).isProved)
   }
 
   @Test(.urgent)
@@ -327,7 +327,7 @@ struct JudgeTests {
         "doubled", script: Array(script.utf8),
         expectation: .satisfiable(witness: Array("(define-fun n () Int 0)".utf8)),
         budget: .max)
-      #expect(Judge().ruling(on: claim).outcome == .rejected(.outOfMemory))
+      #expect(Z3Solver().ruling(on: claim).outcome == .rejected(.outOfMemory))
     }
   }
 
@@ -337,8 +337,8 @@ struct JudgeTests {
       (declare-const p P)(declare-const u Int)(declare-fun f (Int Int) Int)(declare-const t (Array Int Int))
       (assert (b p))(assert (= (f (a p) 3) 9))(assert (= (f 1 1) 4))(assert (= (select t 4) 7))
       """
-    let witness = try #require(try Judge().witness(of: Script(text), budget: 100_000))
+    let witness = try #require(try Z3Solver().witness(of: Script(text), budget: 100_000))
     #expect(try ruling(text, witness: String(decoding: witness, as: UTF8.self)).isProved)
-    #expect(try Judge().witness(of: Script("(assert false)"), budget: 100_000) == nil)
+    #expect(try Z3Solver().witness(of: Script("(assert false)"), budget: 100_000) == nil)
   }
 }

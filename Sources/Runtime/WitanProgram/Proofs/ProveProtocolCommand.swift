@@ -3,8 +3,8 @@ import WitanSpecification
 import WitanSystem
 import WitanText
 
-/// `witan prove`
-package enum ProveCommand {
+/// `witan prove-protocol`
+package enum ProveProtocolCommand {
   private struct Options: Sendable {
     var rule: String?
     var folder: String?
@@ -13,7 +13,7 @@ package enum ProveCommand {
   private static let rules = Action.allCases.flatMap(\.rules).map(\.name)
 
   package static let command: Command = Command(
-    "prove", .prove, "prove the protocol's safety with Z3",
+    "prove-protocol", .prove, "prove the protocol's safety with Z3",
     discussion: [
       "The quorum rule is proved from the code that replicas run, and the rest from a specification against "
         + "which the simulator checks each of their steps. Exits with 1 if a proof fails.",
@@ -29,9 +29,10 @@ package enum ProveCommand {
         "write the proof obligations to this folder as SMT-LIB, instead of proving them"),
     ],
     examples: [
-      Example("witan prove", "prints each statement and its assumptions"),
-      Example("witan prove --without lock.in-order", "shows why blocks are locked in order"),
-      Example("witan prove --export obligations", "writes files for another solver"),
+      Example("witan prove-protocol", "prints each statement and its assumptions"),
+      Example(
+        "witan prove-protocol --without lock.in-order", "shows why blocks are locked in order"),
+      Example("witan prove-protocol --export obligations", "writes files for another solver"),
     ]
   ) { options, output in
     if let folder = options.folder {

@@ -2,17 +2,17 @@ import CWitanZ3
 import Witan
 
 /// A source of rulings on claims: in this process, in worker processes, or cached.
-public protocol Adjudicator: Sendable {
+public protocol ClaimSolver: Sendable {
   func rulings(on claims: [Claim]) -> [Ruling]
 }
 
-/// Judges claims one after another in the calling process.
+/// Checks claims one after another in the calling process.
 ///
 /// Each claim gets a new context with fixed settings and a budget in Z3's own steps, so the order
 /// of claims and the thread don't matter. The number of steps differs between versions and
-/// processors. A claim can crash the solver and with it the process, so judge untrusted claims in
+/// processors. A claim can crash the solver and with it the process, so check untrusted claims in
 /// separate processes.
-public struct Judge: Adjudicator {
+public struct Z3Solver: ClaimSolver {
   public init() {}
 
   public func rulings(on claims: [Claim]) -> [Ruling] { claims.map(ruling) }
@@ -22,7 +22,7 @@ public struct Judge: Adjudicator {
     return ruling(on: claim, in: &none)
   }
 
-  /// Judges a claim. If Z3 is needed, this takes the unused context that the caller has prepared in
+  /// Checks a claim. If Z3 is needed, this takes the unused context that the caller has prepared in
   /// `context`, and leaves nil there. Without a prepared context, it creates one.
   func ruling(on claim: Claim, in context: inout SolverContext?) -> Ruling {
     let script: Script

@@ -1,14 +1,14 @@
 import Synchronization
 import Witan
 
-/// Caches the rulings of another adjudicator, so that replicas in one process needn't each judge
+/// Caches the rulings of another solver, so that replicas in one process needn't each check
 /// the same claim. Rulings that might differ on another attempt aren't cached.
-package final class CachingAdjudicator: Adjudicator {
-  private let adjudicator: any Adjudicator
+package final class CachingSolver: ClaimSolver {
+  private let solver: any ClaimSolver
   private let known: Mutex<Rulings>
 
-  package init(_ adjudicator: any Adjudicator, limit: Int = 65_536) {
-    self.adjudicator = adjudicator
+  package init(_ solver: any ClaimSolver, limit: Int = 65_536) {
+    self.solver = solver
     known = Mutex(Rulings(limit: limit))
   }
 
@@ -16,7 +16,7 @@ package final class CachingAdjudicator: Adjudicator {
     claims.map { claim in
       let digest = claim.digest
       if let ruling = known.withLock({ $0[digest] }) { return ruling }
-      let ruling = adjudicator.rulings(on: [claim]).first ?? .missing
+      let ruling = solver.rulings(on: [claim]).first ?? .missing
       if ruling.isReproducible { known.withLock { $0.add(ruling, for: digest) } }
       return ruling
     }

@@ -41,7 +41,7 @@ extension Model {
   }
 }
 
-extension Judge {
+extension Z3Solver {
   /// Verifies a witness by substituting its definitions and evaluating the assertions, without a
   /// search.
   func satisfaction(
