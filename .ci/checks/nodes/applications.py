@@ -69,12 +69,12 @@ class Ledger(unittest.TestCase):
             *correct, culprit = shown["validators"]
             self.assertTrue(all(each["stake"] == 10_000 * TOKEN and each["earned"] > 0 for each in correct))
             self.assertLess(culprit["stake"], 1_000 * TOKEN)
-        (net.folder / "evidence").write_text(net.call("r1", "node_getEvidence")[0]["proof"])
+        (net.folder / "evidence").write_text(net.call("r1", "node_getEvidence")[0]["evidence"])
         self.assertIn("already punished", net.run("ledger report evidence", code=2))
 
     def test_a_false_proof(self):
         """P34, P36: the log, the evidence and the alerts name a member that says "proved" without solving."""
-        net = Cluster(self, "--application ledger --adversary always-proved", 4)
+        net = Cluster(self, "--application ledger --adversary always-endorses", 4)
         (net.folder / "seven.smt2").write_text("(declare-const x Int)(assert (< 6 x 8))")
         net.rows("ledger prove --unchecked seven.smt2", code=1)
         fault = "said that it had proved the false claim 'seven.smt2': its assertions can all hold: x = 7"
@@ -86,7 +86,7 @@ class Ledger(unittest.TestCase):
             [evidence] = net.call(node, "node_getEvidence")
             self.assertEqual((evidence["replica"], evidence["fault"]), (3, fault))
         self.assertEqual([each["stake"] // TOKEN for each in net.run("ledger show")["validators"]], [10_000] * 3 + [9_500])
-        (net.folder / "evidence").write_text(evidence["proof"])
+        (net.folder / "evidence").write_text(evidence["evidence"])
         self.assertIn("already punished", net.run("ledger report evidence", code=2))
 
     def test_staking_makes_a_member(self):

@@ -244,7 +244,7 @@ struct PackageTemplate {
     Ada can prove her reservation to anyone who has the network's genesis, even after the nodes have stopped:
 
     ```sh
-    \(program) client --cluster net prove items crane --out crane.proof
+    \(program) client --cluster net merkle-proof items crane --out crane.proof
     kill %1
     \(program) client --genesis net/genesis verify crane.proof
     ```

@@ -70,7 +70,7 @@ extension Preparation {
       for: "read colour", unless: "history", "witan client --cluster net submit colour blue"),
     Preparation(
       for: "client verify", "witan client --cluster net submit a b --receipt a.receipt",
-      "witan client --cluster net prove a --out proof"),
+      "witan client --cluster net merkle-proof a --out proof"),
     Preparation(for: "cancel", "witan network --cluster net add 4 new.key"),
     Preparation(for: "revoke", "witan network --cluster net permit client.key"),
     Preparation(for: "sign change", "witan network --cluster net restrict on --prepare change"),

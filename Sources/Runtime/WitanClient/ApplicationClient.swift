@@ -6,7 +6,7 @@ import Witan
 /// ```swift
 /// let client = try ApplicationClient<Bank>(genesis: genesis, peers: peers, key: key)
 /// let paid = try await client.submit(.transfer(to: bob, amount: 5))
-/// let balance = try await client.read(Bank.balances[ada], provedAfter: paid.block)
+/// let balance = try await client.read(Bank.balances[ada], certifiedAfter: paid.block)
 /// for try await emitted in client.events(after: .start) { print(emitted.event) }
 /// ```
 ///
@@ -200,10 +200,10 @@ public final class ApplicationClient<App: ReplicatedApplication>: Sendable {
   /// The value of a row.
   ///
   /// By default it is the latest one: it includes every command that any client has seen executed.
-  /// With `provedAfter` it is from a certified state at or after that block, and the call waits for
-  /// one.
+  /// With `certifiedAfter` it is from a certified state at or after that block, and the call waits
+  /// for one.
   public func read<Value>(
-    _ row: Row<Value>, provedAfter block: SequenceNumber? = nil
+    _ row: Row<Value>, certifiedAfter block: SequenceNumber? = nil
   ) async throws -> Value? {
     let value: [UInt8]?
     if block == nil {
@@ -213,7 +213,7 @@ public final class ApplicationClient<App: ReplicatedApplication>: Sendable {
       default: throw ClientError.unanswered(.declined)
       }
     } else {
-      let outcome = try await perform(.read(row.range, limit: 1, provedAfter: block))
+      let outcome = try await perform(.read(row.range, limit: 1, certifiedAfter: block))
       value = (try outcome.value(or: Never.self) as RowList).values.first
     }
     do { return try value.map { try CBOR.decode(from: $0) } } catch {
@@ -224,42 +224,42 @@ public final class ApplicationClient<App: ReplicatedApplication>: Sendable {
   /// The first rows of a range: at least one if there is any, and otherwise up to `limit` and 64
   /// KiB. None is left out.
   public func read<Key, Value>(
-    _ rows: Rows<Key, Value>, limit: Int = .max, provedAfter block: SequenceNumber? = nil
+    _ rows: Rows<Key, Value>, limit: Int = .max, certifiedAfter block: SequenceNumber? = nil
   ) async throws -> RowBatch<Key, Value> {
-    try await perform(.read(rows.range, limit: limit, provedAfter: block)).rows(of: rows)
+    try await perform(.read(rows.range, limit: limit, certifiedAfter: block)).rows(of: rows)
   }
 
   /// All rows of a range, fetched in batches as they are needed. Each batch may come from a later
   /// state.
   public func rows<Key, Value>(
-    _ rows: Rows<Key, Value>, provedAfter block: SequenceNumber? = nil
+    _ rows: Rows<Key, Value>, certifiedAfter block: SequenceNumber? = nil
   ) -> RowSequence<Key, Value> {
-    RowSequence(of: rows) { [self] in try await read($0, provedAfter: block) }
+    RowSequence(of: rows) { [self] in try await read($0, certifiedAfter: block) }
   }
 
   /// The application's answer to a query, from a state as for `read`.
   public func ask(
-    _ query: App.Query, provedAfter block: SequenceNumber? = nil
+    _ query: App.Query, certifiedAfter block: SequenceNumber? = nil
   ) async throws -> App.Answer {
-    try await perform(.ask(query, provedAfter: block)).value(or: App.Failure.self)
+    try await perform(.ask(query, certifiedAfter: block)).value(or: App.Failure.self)
   }
 
   // MARK: Proofs
 
   /// A proof of a public row's value, or of its absence. It includes every command that any client
   /// has seen executed.
-  public func prove<Value>(_ row: Row<Value>) async throws -> RowProof {
-    try await prove(row.range, limit: 1)
+  public func merkleProof<Value>(of row: Row<Value>) async throws -> MerkleProof {
+    try await merkleProof(of: row.range, limit: 1)
   }
 
   /// The same for the first rows of a range, as many as `read` would return.
-  public func prove<Key, Value>(
-    _ rows: Rows<Key, Value>, limit: Int = .max
-  ) async throws -> RowProof {
-    try await prove(rows.range, limit: limit)
+  public func merkleProof<Key, Value>(
+    of rows: Rows<Key, Value>, limit: Int = .max
+  ) async throws -> MerkleProof {
+    try await merkleProof(of: rows.range, limit: limit)
   }
 
-  package func prove(_ range: RowRange, limit: Int) async throws -> RowProof {
+  package func merkleProof(of range: RowRange, limit: Int) async throws -> MerkleProof {
     guard range.isPublic else {
       throw WitanError(
         "\(range.table.quoted) is private, and a proof would reveal adjacent rows",
@@ -275,7 +275,7 @@ public final class ApplicationClient<App: ReplicatedApplication>: Sendable {
     if latest == genesis.checkpoint?.certificate.sequence ?? 0 {
       latest = try await perform(.barrier).block
     }
-    let outcome = try await perform(.read(range, limit: limit, provedAfter: latest))
+    let outcome = try await perform(.read(range, limit: limit, certifiedAfter: latest))
     if case .aborted(let error)? = outcome.results.first { throw error }
     guard let proof = outcome.proof else { throw ClientError.unanswered(.unprovable) }
     return proof
@@ -297,7 +297,7 @@ public final class ApplicationClient<App: ReplicatedApplication>: Sendable {
   /// The next certified events, which may be none. With nil, an empty batch after the latest of
   /// them.
   public func eventBatch(after cursor: EventCursor?) async throws -> EventBatch<App.Event> {
-    try await perform(ClientCall(.read(.events(after: cursor), provedAfter: cursor?.block ?? 0)))
+    try await perform(ClientCall(.read(.events(after: cursor), certifiedAfter: cursor?.block ?? 0)))
       .value(or: Never.self)
   }
 }

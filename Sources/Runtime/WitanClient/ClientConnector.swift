@@ -4,8 +4,8 @@ import WitanText
 /// Carries the frames of a ``ClientLink`` along its ``ClientRoute``. It runs on the link's thread.
 final class ClientConnector {
   enum Event {
-    /// `provedKey` is nil if the frame has come through another node.
-    case frame([UInt8], from: ReplicaID, provedKey: PublicKey?)
+    /// `authenticatedKey` is nil if the frame has come through another node.
+    case frame([UInt8], from: ReplicaID, authenticatedKey: PublicKey?)
     /// This node can be reached now.
     case reached(ReplicaID)
     /// Frames to or from this node may have been lost.
@@ -157,12 +157,12 @@ final class ClientConnector {
       switch try? TunnelFrame(decoding: frame) {
       case .forwarded(let response, let member):
         lastForwarder = id
-        handle(.frame(response, from: member, provedKey: nil))
+        handle(.frame(response, from: member, authenticatedKey: nil))
       case .refused: recordRefusal(by: id)
       default: break
       }
     case .frame(let frame, .replica(let id)):
-      handle(.frame(frame, from: id, provedKey: replicas.provedKey(of: id)))
+      handle(.frame(frame, from: id, authenticatedKey: replicas.authenticatedKey(of: id)))
     case .disconnected(let id, _):
       connected.remove(id)
       choice?.switchAway(from: id)

@@ -51,7 +51,7 @@ final class ClientLink: @unchecked Sendable {
     }
     connector.run { [unowned self] event in
       switch event {
-      case .frame(let frame, let id, let key): receive(frame, from: id, provedKey: key)
+      case .frame(let frame, let id, let key): receive(frame, from: id, authenticatedKey: key)
       case .reached(let id):
         // All members that the clients know may have left, but their node knows the later ones.
         if connector.isForwarded { askForLineage(of: [id]) }
@@ -93,7 +93,7 @@ final class ClientLink: @unchecked Sendable {
     connector.send(outgoing)
   }
 
-  func receive(_ frame: [UInt8], from replica: ReplicaID, provedKey: PublicKey? = nil) {
+  func receive(_ frame: [UInt8], from replica: ReplicaID, authenticatedKey: PublicKey? = nil) {
     guard !Call.isQuestion(frame) else { return receive(answer: frame, of: replica) }
     // Invalid frames are ignored: other replicas answer, too. A frame in another member's name
     // would make a session give up on that member.
@@ -102,7 +102,9 @@ final class ClientLink: @unchecked Sendable {
       // A faulty leader can make correct replicas refuse many old requests: that costs no credit.
       guard reply.signer == replica, let driver = drivers[reply.body.client], driver.awaits(reply)
       else { return }
-      if takeCredit(of: replica) { pass(.reply(reply, provedKey: provedKey), to: driver) }
+      if takeCredit(of: replica) {
+        pass(.reply(reply, authenticatedKey: authenticatedKey), to: driver)
+      }
     } else if let answer = try? Answer(decoding: frame), answer.signer == replica {
       guard takeCredit(of: replica) else { return }
       if let driver = drivers[answer.body.client] {

@@ -64,7 +64,7 @@ extension EventKind {
   public static let stateRestored = EventKind(94)
   public static let stateDiverged = EventKind(95)
   public static let mempoolChanged = EventKind(96)
-  public static let faultProved = EventKind(97)
+  public static let evidenceFound = EventKind(97)
   public static let verdictGiven = EventKind(98)
   public static let requestSent = EventKind(99)
   public static let readAsked = EventKind(100)
@@ -116,7 +116,7 @@ extension EventCatalogue {
     .stateRestored: .init("STATE_RESTORED"),
     .stateDiverged: .init("STATE_DIVERGED"),
     .mempoolChanged: .init("MEMPOOL_CHANGED"),
-    .faultProved: .init("FAULT_PROVED"),
+    .evidenceFound: .init("EVIDENCE_FOUND"),
     .verdictGiven: .init("VERDICT_GIVEN"),
     .requestSent: .init("REQUEST_SENT"),
     .readAsked: .init("READ_ASKED"),

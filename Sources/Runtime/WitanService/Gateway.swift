@@ -63,7 +63,7 @@ public final class Gateway<App: ReplicatedApplication>: Sendable {
     offer.routes = [
       Service.Route("GET", "/schema") { _ in schema },
       Service.Route("POST", "/rows", bodyLimit: 4_096) { [self] call in
-        try withinLimit(call) { try prove(call) }
+        try withinLimit(call) { try merkleProof(for: call) }
       },
       Service.Route("POST", "/requests", bodyLimit: self.node.status.requestByteLimit) {
         [self] call in
@@ -92,14 +92,14 @@ public final class Gateway<App: ReplicatedApplication>: Sendable {
 
   // MARK: Calls
 
-  private func prove(_ call: HTTPRequest) throws -> HTTPResponse {
+  private func merkleProof(for call: HTTPRequest) throws -> HTTPResponse {
     let since = SequenceNumber(try call.number("since"))
     let epoch = Epoch(try call.number("epoch"))
     let end = SystemClock.uptime + Self.patience
     while SystemClock.uptime < end, case let status = node.status, status.isRunning {
       do {
         if status.stable >= max(since, 1),
-          let proof = try node.proveBlocking(call.body, since: since, knownEpoch: epoch)
+          let proof = try node.merkleProofBlocking(call.body, since: since, knownEpoch: epoch)
         {
           return .bytes(proof.encoded)
         }

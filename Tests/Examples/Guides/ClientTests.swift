@@ -8,7 +8,7 @@ import WitanTesting
     try await withLocalNetwork(Bank(administrator: admin.key)) { network in
       let client = try network.client(admin.secret)
       let key = admin.key
-      #expect(try await client.read(Bank.administrator, provedAfter: 0) == key)
+      #expect(try await client.read(Bank.administrator, certifiedAfter: 0) == key)
       try await client.submit(.mint(to: key, amount: 1 << 40))
       // More than a session's queue, its reads, or one request can hold.
       let held = try await withThrowingTaskGroup(of: (UInt64, Executed<Bank.Reply>)?.self) {
@@ -41,7 +41,7 @@ import WitanTesting
       #expect(Set(held.map(\.1.block)).count < 200)
       var stored: [UInt64: Bank.Reply] = [:]
       let latestFirst = Bank.escrows[first: key].reversed()
-      for try await row in client.rows(latestFirst, provedAfter: held.map(\.1.block).max()) {
+      for try await row in client.rows(latestFirst, certifiedAfter: held.map(\.1.block).max()) {
         #expect(row.key.second == 800 - stored.count)
         stored[row.value.amount] = .held(id: row.key.second)
       }
@@ -61,7 +61,7 @@ import WitanTesting
       try await client.submit(.release(id: 4))
       for block in [nil, 1] as [SequenceNumber?] {
         await #expect(throws: AbortError.forbidden) {
-          try await network.client().read(Bank.balances[key], provedAfter: block)
+          try await network.client().read(Bank.balances[key], certifiedAfter: block)
         }
       }
     }
@@ -82,7 +82,7 @@ import WitanTesting
       }
       await #expect(throws: ClientError.unanswered(nil)) { try await hasty.read(Bank.supply) }
       await #expect(throws: ClientError.unanswered(nil)) {
-        try await hasty.read(Bank.supply, provedAfter: 1)
+        try await hasty.read(Bank.supply, certifiedAfter: 1)
       }
 
       let cancelled = Task {

@@ -20,18 +20,21 @@ struct ProofTests {
         .propose(namespace: "n1000", version: "secret", digest: genesis.digest.bytes, embargo: nil))
 
       let latest = Registry.namespaces.all.reversed()
-      let batch = try await client.prove(latest, limit: 3).rows(of: latest, in: genesis).content
+      let batch = try await client.merkleProof(of: latest, limit: 3).rows(of: latest, in: genesis)
+        .content
       #expect(batch.rows.map(\.key) == ["n1599", "n1598", "n1597"] && batch.rest != nil)
       // This table's rows are the last before the private ones.
-      let border = try await client.prove(latest)
+      let border = try await client.merkleProof(of: latest)
       #expect(!border.encoded.contains("secret".utf8Bytes))
-      await #expect(throws: WitanError.self) { try await client.prove(Registry.releases.all) }
+      await #expect(throws: WitanError.self) {
+        try await client.merkleProof(of: Registry.releases.all)
+      }
       await #expect(throws: AbortError.noIndex(table: "log")) {
-        try await client.prove(Registry.log[by: \.version])
+        try await client.merkleProof(of: Registry.log[by: \.version])
       }
 
       let row = Registry.namespaces["n1000"]
-      let proof = try await client.prove(row)
+      let proof = try await client.merkleProof(of: row)
       let truth = try proof.value(of: row, in: genesis)
       #expect(truth.content == Registry.Namespace())
       #expect(throws: LightClient.VerificationError.unproved(.incomplete)) {
@@ -44,7 +47,7 @@ struct ProofTests {
       for index in bytes.indices where index < 512 || index.isMultiple(of: 16) {
         var forged = bytes
         forged[index] ^= 1
-        guard let shown = try? RowProof(decoding: forged).value(of: row, in: genesis) else {
+        guard let shown = try? MerkleProof(decoding: forged).value(of: row, in: genesis) else {
           continue
         }
         #expect(shown.content == truth.content && shown.time == truth.time)

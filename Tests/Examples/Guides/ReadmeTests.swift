@@ -34,7 +34,7 @@ import WitanTesting
     try await withLocalNetwork(Guestbook()) { network in
       let client = try network.client()
       try await client.submit("Hello")
-      let proof = try await client.prove(Guestbook.lines[client.key])
+      let proof = try await client.merkleProof(of: Guestbook.lines[client.key])
       let line = try proof.value(of: Guestbook.lines[client.key], in: network.genesis)
       #expect(line.content?.hasSuffix(": Hello") == true)
     }

@@ -52,7 +52,7 @@ struct TransportTests {
       try await client.submit("Hello")
       let row = Guestbook.lines[client.key]
       #expect(try await client.read(row)?.hasSuffix("Hello") == true)
-      #expect(try await client.prove(row).value(of: row, in: genesis).content != nil)
+      #expect(try await client.merkleProof(of: row).value(of: row, in: genesis).content != nil)
       #expect(try await nodes[1].client(keys[4]) === client)
       group.cancelAll()
     }

@@ -15,7 +15,8 @@ enum ApplicationBenchmarks {
           let block = try await client.submit(.mint(to: account(0), amount: 1)).block
           let start = SystemClock.uptime
           _ = try await client.read(
-            index.isMultiple(of: 2) ? Bank.supply : Bank.balances[account(0)], provedAfter: block)
+            index.isMultiple(of: 2) ? Bank.supply : Bank.balances[account(0)], certifiedAfter: block
+          )
           return SystemClock.uptime - start
         }
       }

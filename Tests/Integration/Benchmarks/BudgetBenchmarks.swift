@@ -89,7 +89,7 @@ enum BudgetBenchmarks {
             try await client.submit(.fill(from: first))
           }
           // Waits until all rows are in pages.
-          _ = try await client.prove(Row<Done>("none", .public))
+          _ = try await client.merkleProof(of: Row<Done>("none", .public))
           return try await network.nodes[0].read(slowestUse)
         }
       }

@@ -29,7 +29,8 @@ extension Attack {
       Attack(name: "addresses", connections: 64) { _ in addresses },
       Attack(name: "handshakes", connections: 64, reconnects: true) { _ in [] },
       Attack(
-        name: "unread-answers", connections: 256, reads: false, frame: attack(.provedRanges).frame),
+        name: "unread-answers", connections: 256, reads: false,
+        frame: attack(.certifiedRanges).frame),
       // More machines than a node has room for, each with frames that end within a TLS record.
       Attack(name: "incomplete-frames", connections: 1_000, machines: 8, stopsAfter: 60_000) { _ in
         longest

@@ -109,7 +109,7 @@ struct FaultyMember {
       return .block(seal(kind, block(number, at: sequence), view: view, sequence: sequence))
     case .prepare: return .prepare(vote)
     case .commit: return .commit(vote)
-    case .proved: return .proved(sign(kind, digest: number.encodedDigest))
+    case .endorsement: return .endorsement(sign(kind, digest: number.encodedDigest))
     case .checkpoint:
       return .checkpoint(sign(kind, sequence: sequence, digest: vote.statement.digest))
     case .viewChange: return .viewChange(viewChange(for: later))

@@ -37,7 +37,7 @@ struct HonestClient: Sendable {
     case .write: try await client.submit(.put(key: [2], value: Self.row))
     case .row: _ = try await client.read(row)
     case .range: _ = try await client.read(KeyValueStore.values[from: Self.row], limit: 8)
-    case .proof: _ = try await client.read(row, provedAfter: 1)
+    case .proof: _ = try await client.read(row, certifiedAfter: 1)
     case .events: _ = try await client.eventBatch(after: nil)
     }
   }

@@ -40,7 +40,7 @@ private struct Claims: ReplicatedApplication {
       "--key net/r0/key list releases --index stage a pending", 2, "may not read"
     ),
     ("--key net/r0/key read releases a 1", 2, "may not read"),
-    ("prove log a 1 --out absent", 0, "there is none"),
+    ("merkle-proof log a 1 --out absent", 0, "there is none"),
     (#"call '{"approve": {"namespace": "a", "version": "1"}}'"#, 0, "reply"),
     (
       "watch published --after 0@0 --count 1", 0,
@@ -55,11 +55,11 @@ private struct Claims: ReplicatedApplication {
       #"{"key":"b","value":{"threshold":1},"cursor":"6200"}"#
     ),
     ("list namespaces --reverse --after 6200 | cut -c 9 | xargs echo keys", 0, "keys a\n"),
-    ("prove log --index digest \(digest) --out found", 0, "exactly 1"),
-    ("prove namespaces --count 1 --out part", 0, "only the first 1"),
-    ("prove namespaces --from c --out end", 0, "there is none"),
-    ("prove namespaces --from b --below a --out none", 2, "ends before it begins"),
-    ("prove releases --out private", 2, "is private"),
+    ("merkle-proof log --index digest \(digest) --out found", 0, "exactly 1"),
+    ("merkle-proof namespaces --count 1 --out part", 0, "only the first 1"),
+    ("merkle-proof namespaces --from c --out end", 0, "there is none"),
+    ("merkle-proof namespaces --from b --below a --out none", 2, "ends before it begins"),
+    ("merkle-proof releases --out private", 2, "is private"),
     (
       "verify absent --json", 0,
       #""table":"log","key":["a","1"],"complete":true,"cursor":null,"rows":[]"#

@@ -150,7 +150,8 @@ struct KeyFormTests {
       }
       let files = try await [
         "genesis": network.genesis.encoded, "count": Array("\(count)".utf8),
-        "table": client.prove(rows.all).encoded, "own": client.prove(rows[by: \.own]).encoded,
+        "table": client.merkleProof(of: rows.all).encoded,
+        "own": client.merkleProof(of: rows[by: \.own]).encoded,
       ]
       for (name, bytes) in files { try TextFile.write(bytes, to: folder.path(name)) }
     }

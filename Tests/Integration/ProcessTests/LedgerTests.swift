@@ -21,7 +21,7 @@ import WitanText
 
   /// Requirements P5 and P16.
   @Test func `a member that says proved for a false claim is named, and loses stake`() throws {
-    let cluster = try cluster(["--adversary", "always-proved"])
+    let cluster = try cluster(["--adversary", "always-endorses"])
     // Otherwise the claim may be refused before r3 has heard of it, or can tell the others its lie.
     while (try? cluster.run("client --cluster . status --member 3 --tolerates 1")) == nil {
       SystemClock.sleep(for: .milliseconds(100))

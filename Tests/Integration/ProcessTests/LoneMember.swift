@@ -41,7 +41,7 @@ struct LoneMember: HostHarness {
     let change = try #require(member.host.change(to: 1))
     _ = try member.respond(to: request(4, KeyValueStore.Command.put(key: [0], value: nil).bytes))
     let later = try #require(try Answer(decoding: member.respond(to: read)).body.certification)
-    let proof = RowProof(of: KeyValueStore.values[key].question, later, lineage: [change])
+    let proof = MerkleProof(of: KeyValueStore.values[key].question, later, lineage: [change])
     let signed = try Reply(decoding: reply)
     let receipt = Receipt(
       for: try Request(decoding: Array(write.encoded[2...])), signed.body.outcome, at: 1,

@@ -75,7 +75,7 @@ struct ProtocolVectorTests {
     #expect(
       try Receipt(decoding: vector("receipt")).call(of: KeyValueStore.self, in: genesis).block == 1)
     #expect(
-      try RowProof(decoding: vector("proof")).value(of: KeyValueStore.values[key], in: genesis)
+      try MerkleProof(decoding: vector("proof")).value(of: KeyValueStore.values[key], in: genesis)
         .content == value)
   }
 

@@ -20,7 +20,7 @@ import WitanText
       #"witan client $net call '{"swap": {"key": "61", "value": "62"}}'"#: #""reply":null"#,
       "witan client $net read colour": "blue",
       "witan client $net list": "a\ncolour",
-      "witan client $net prove colour --out proof": "proof",
+      "witan client $net merkle-proof colour --out proof": "proof",
       "witan client --genesis net/genesis verify proof receipt": "(?s)blue.*succeeded",
       "witan client $net watch --after 0@0 --count 2": "(?s)1@.*2@",
       "witan client $net delete a": "previous value +b",
@@ -83,7 +83,7 @@ import WitanText
       "eventually changed witan ledger $net transition backup net/r0/data changes":
         "changed rows +[1-9]",
       // The nodes that hand out evidence have also reported it.
-      "eventually . rpc node_getEvidence '' proof evidence; witan ledger $net report evidence || true":
+      "eventually . rpc node_getEvidence '' evidence evidence; witan ledger $net report evidence || true":
         "already punished",
     ],
     "rollup": [
@@ -123,7 +123,7 @@ import WitanText
     call = urllib.request.Request("http://127.0.0.1:$http", body, {"Authorization": "Bearer $(<net/token)"})
     result = json.load(urllib.request.urlopen(call))
     value = (result[0] if isinstance(result, list) else result)[field]
-    open(file, "wb").write(value.encode() if field == "proof" else bytes.fromhex(value.removeprefix("0x")))
+    open(file, "wb").write(value.encode() if field == "evidence" else bytes.fromhex(value.removeprefix("0x")))
     print("saved")
     END
     }

@@ -63,7 +63,7 @@ struct WrongAnswerTests {
       for reply in replies {
         // The thief of the retired keys can prove them to a connection, too.
         let retired = set.genesis.members.members.first { $0.id == reply.signer }?.key
-        session.handle(.reply(reply, provedKey: retired), at: 0, into: &effects)
+        session.handle(.reply(reply, authenticatedKey: retired), at: 0, into: &effects)
       }
     case .answers(let answers, let query):
       let read: ClientSession.Read =
@@ -116,7 +116,8 @@ struct WrongAnswerTests {
       fields["mode"] = [.fast, .certified(since: 200), .attested(since: 200)].firstIndex(
         of: query.mode)
       guard let pages = answers.first?.body.certification else { break }
-      fields["proof"] = Hex.encode(RowProof(of: query.content, pages, lineage: set.change).encoded)
+      fields["proof"] = Hex.encode(
+        MerkleProof(of: query.content, pages, lineage: set.change).encoded)
     }
     return fields
   }

@@ -71,8 +71,8 @@ final class Customers: Sendable {
     let since = kind < 2 ? nil : before.lastBlock
     let found =
       kind.isMultiple(of: 2)
-      ? try await client.read(Bank.balances[accounts[index]], provedAfter: since)
-      : try await client.read(Bank.balances[from: accounts[index]], limit: 2, provedAfter: since)
+      ? try await client.read(Bank.balances[accounts[index]], certifiedAfter: since)
+      : try await client.read(Bank.balances[from: accounts[index]], limit: 2, certifiedAfter: since)
         .rows.first { $0.key == accounts[index] }?.value
     counters.withLock { counters in
       let allowed = max(before.ended, since == nil ? before.read : 0)...counters[index].begun
@@ -81,7 +81,7 @@ final class Customers: Sendable {
       }
       counters[index].read = max(counters[index].read, found ?? 0)
     }
-    if let since, try await client.read(Bank.supply, provedAfter: since) == nil, since > 0 {
+    if let since, try await client.read(Bank.supply, certifiedAfter: since) == nil, since > 0 {
       fail("the supply is missing")
     }
     reads.add(1, ordering: .relaxed)
@@ -99,7 +99,7 @@ final class Customers: Sendable {
         batch.rest, batch.rows.reduce(sum) { $0 + $1.value }, count + batch.rows.count
       )
     }
-    guard sum == minted, try await admin.read(Bank.supply, provedAfter: 0) == minted else {
+    guard sum == minted, try await admin.read(Bank.supply, certifiedAfter: 0) == minted else {
       fail("\(minted) were minted, and \(sum) are left")
     }
     let (cursor, seen) = feed.withLock(\.self)

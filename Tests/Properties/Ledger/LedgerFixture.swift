@@ -140,7 +140,7 @@ struct LedgerFixture {
       height: 1, previous: .zero, proposer: 0, timestamp: time, epoch: 0, requests: [request])
     let statement =
       isStatement
-      ? .proved(request.digest, in: 0, at: time)
+      ? .endorsement(of: request.digest, in: 0, at: time)
       : Statement(.prepare, epoch: 0, view: 0, sequence: 1, digest: block.digest)
     let vote = statement.signed(
       by: ReplicaID(UInt32(validator)), with: Self.validator(validator), chain: chain)

@@ -18,7 +18,7 @@ extension LivenessTests {
       var control = scenario
       control.adversaries = names.map {
         AdversaryRole(
-          .omit($0 == ambush ? [.prepare, .commit, .proved] : [.prePrepare]), machines: faulty)
+          .omit($0 == ambush ? [.prepare, .commit, .endorsement] : [.prePrepare]), machines: faulty)
       }
       scenario.adversaries = names.map { AdversaryRole($0, machines: faulty) }
       draw.record(scenario.description)

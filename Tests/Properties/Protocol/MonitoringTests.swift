@@ -163,18 +163,19 @@ struct MonitoringTests {
       let context = watched.run.oracle.context
       for incident in watched.monitor.incidents {
         #expect(incident.culprit == ReplicaID(UInt32(attacker)))
-        #expect(incident.time > 0 && !incident.proof.isEmpty)
+        #expect(incident.time > 0 && !incident.evidence.isEmpty)
         if [.falseVote, .falseEndorsement].contains(incident.fault) {
-          let proof = try FalseVote(decoding: incident.proof)
-          #expect(proof.culprit == incident.culprit)
+          let found = try FalseVote(decoding: incident.evidence)
+          #expect(found.culprit == incident.culprit)
         } else {
-          let proof = try Evidence(decoding: incident.proof)
-          try proof.verify(context.genesis, scheme: context.scheme)
-          #expect(proof.culprit == incident.culprit)
+          let found = try Evidence(decoding: incident.evidence)
+          try found.verify(context.genesis, scheme: context.scheme)
+          #expect(found.culprit == incident.culprit)
         }
       }
       #expect(name != "double-voter" || !watched.monitor.incidents.isEmpty)
-      let proved = Set(watched.run.evidence.map(\.culprit) + watched.run.falseVotes.map(\.culprit))
+      let proved = Set(
+        watched.run.reportedEvidence.map(\.culprit) + watched.run.falseVotes.map(\.culprit))
       #expect(proved.isSubset(of: watched.monitor.incidents.map(\.culprit)))
     }
   }

@@ -3,7 +3,7 @@ import WitanLedger
 import WitanProofs
 import WitanSimulation
 
-/// False claims, and the proofs against those that vote for them.
+/// False claims, and the evidence against those that vote for them.
 extension LedgerWorkload {
   func invalidOperations(_ number: UInt64, _ context: AdversaryContext) -> [[UInt8]] {
     (context.hasClaims ? falseClaims(number, context) : nil) ?? [Array("no operation".utf8)]
@@ -15,8 +15,8 @@ extension LedgerWorkload {
     guard run.oracle.context.isCorrect(node) else { return }
     if run.cluster.configuration.wrongSolvers == .all { inform(of: observation, in: &run) }
     switch observation.event {
-    case .report(.evidence(let proof)):
-      run.duties.agent.add(.convict(proof), at: Timestamp(observation.time))
+    case .report(.evidence(let evidence)):
+      run.duties.agent.add(.convict(evidence), at: Timestamp(observation.time))
     case .report(.falseEndorsement(let evidence)): denounce(FalseVote(evidence), by: node, in: &run)
     case .executed:
       let events = run.cluster.machines[node].host.application.output.events(of: Ledger.Rules.self)
@@ -27,53 +27,54 @@ extension LedgerWorkload {
     case .died: run.duties.detectors[node] = nil
     case .delivered(let message, _) where run.cluster.configuration.solverKind != .none:
       guard let signed = message.signed,
-        let proof = run.duties.detectors[node, default: FalseVoteDetector()].record(signed)
+        let evidence = run.duties.detectors[node, default: FalseVoteDetector()].record(signed)
       else { return }
-      denounce(proof, by: node, in: &run)
+      denounce(evidence, by: node, in: &run)
     case .validated(let block, .invalid):
       guard let examiner = run.examiner else { return }
       let rulings = run.cluster.machines[node].host.rulings
-      let proofs = run.duties.detectors[node, default: FalseVoteDetector()]
+      let allEvidence = run.duties.detectors[node, default: FalseVoteDetector()]
         .refuse(block, examiner, asking: rulings)
-      for proof in proofs { denounce(proof, by: node, in: &run) }
+      for evidence in allEvidence { denounce(evidence, by: node, in: &run) }
     default: break
     }
   }
 
   private func inform(of observation: Observation, in run: inout Run) {
-    var proofs: [FalseVote] = []
+    var allEvidence: [FalseVote] = []
     if case .delivered(let message, _) = observation.event, let signed = message.signed {
-      proofs = run.duties.informer.record(signed).map { [$0] } ?? []
+      allEvidence = run.duties.informer.record(signed).map { [$0] } ?? []
     } else if case .validated(let block, .valid) = observation.event, let examiner = run.examiner {
       let solver = run.cluster.configuration.solverKind.instance
-      proofs = run.duties.informer.refuse(block, examiner, asking: solver)
+      allEvidence = run.duties.informer.refuse(block, examiner, asking: solver)
     }
-    for proof in proofs { submit(proof, in: &run) }
+    for evidence in allEvidence { submit(evidence, in: &run) }
   }
 
   /// Returns false if the offence was submitted before.
   @discardableResult
-  private func submit(_ proof: FalseVote, in run: inout Run) -> Bool {
+  private func submit(_ evidence: FalseVote, in run: inout Run) -> Bool {
     guard let economy = Ledger(run.cluster.application)?.economy,
-      run.duties.denounced.insert(Offence(proof, under: economy)).inserted
+      run.duties.denounced.insert(Offence(evidence, under: economy)).inserted
     else { return false }
     let now = run.cluster.now
-    run.duties.agent.add(.denounce(proof), at: Timestamp(now))
+    run.duties.agent.add(.denounce(evidence), at: Timestamp(now))
     return true
   }
 
-  /// Every correct machine finds the proof, which is verified and submitted once.
-  private func denounce(_ proof: FalseVote, by node: Int, in run: inout Run) {
-    if let header = proof.block?.header {
+  /// Every correct machine finds the evidence, which is verified and submitted once.
+  private func denounce(_ evidence: FalseVote, by node: Int, in run: inout Run) {
+    if let header = evidence.block?.header {
       run.cluster.observe(
-        .denounced(Denunciation(of: proof.vote, for: header, encoded: proof.encoded)), at: node)
+        .denounced(Denunciation(of: evidence.vote, for: header, encoded: evidence.encoded)),
+        at: node)
     }
-    guard submit(proof, in: &run), let examiner = run.examiner else { return }
+    guard submit(evidence, in: &run), let examiner = run.examiner else { return }
     do {
-      _ = try FalseVote(decoding: proof.encoded).verify(
+      _ = try FalseVote(decoding: evidence.encoded).verify(
         by: run.cluster.machines[node].host.verifier, examiner)
     } catch {
-      let detail = "its proof that \(proof.culprit) cast a false vote is invalid: \(error)"
+      let detail = "its evidence that \(evidence.culprit) cast a false vote is invalid: \(error)"
       run.cluster.observe(.lapsed(detail, kind: .falseEvidence), at: node)
     }
   }

@@ -69,7 +69,7 @@ extension Run {
     let key =
       draw.chance(0.5) ? StateKey.account(signer.publicKey) : .validator(ReplicaID(UInt32(client)))
     return certified > 0 && draw.chance(0.5)
-      ? .read(key.row.range, provedAfter: recentlyCertified()) : .read(key.row)
+      ? .read(key.row.range, certifiedAfter: recentlyCertified()) : .read(key.row)
   }
 
   private mutating func operations(_ ledger: Ledger, of author: Signer) -> [LedgerOperation] {
@@ -81,7 +81,9 @@ extension Run {
     if !due.isEmpty { return due }
     let mayBeProved =
       cluster.configuration.wrongSolvers != .none
-      || cluster.configuration.adversaryRoles.contains { $0.adversary == Adversaries.alwaysProved }
+      || cluster.configuration.adversaryRoles.contains {
+        $0.adversary == Adversaries.alwaysEndorses
+      }
     if mayBeProved, cluster.configuration.solverKind != .none, draw.chance(0.25),
       let claim = SampleClaims.falseClaim(asked, by: author, chain: cluster.genesis.digest)
     {

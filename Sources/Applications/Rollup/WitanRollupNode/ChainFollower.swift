@@ -50,7 +50,7 @@ struct ChainFollower: Sendable {
       let isFar = tip.advanced(by: 9) < head.pending
       let rows =
         tip >= head.pending
-        ? [] : try await l1.read(L1.blocks[from: tip.next], provedAfter: isFar ? 1 : nil).rows
+        ? [] : try await l1.read(L1.blocks[from: tip.next], certifiedAfter: isFar ? 1 : nil).rows
       let reached = follow(rows.map(\.value))
       guard reached > tip, reached < head.pending else { return }
       tip = reached

@@ -168,7 +168,8 @@ public final class ValidatorNode: Sendable {
     guard let status = state.withLock({ $0.validator.status }),
       state.withLock({ $0.finalised }) < status.head.proven
     else { return }
-    let head = try await l1.read(L1.head, provedAfter: SequenceNumber(status.clock.height.rawValue))
+    let head = try await l1.read(
+      L1.head, certifiedAfter: SequenceNumber(status.clock.height.rawValue))
     state.withLock { $0.finalised = min(status.head.proven, head?.proven ?? 0) }
   }
 

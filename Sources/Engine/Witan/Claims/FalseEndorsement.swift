@@ -90,14 +90,16 @@ struct FalseEndorsements: Sendable {
 extension Statement {
   /// A member's statement that its solver has proved the claims of a request. It has the member's
   /// time of day in place of a sequence number, so that a penalty can depend on when it was made.
-  public static func proved(_ request: Digest, in epoch: Epoch, at time: Timestamp) -> Statement {
-    Statement(.proved, epoch: epoch, sequence: SequenceNumber(time.rawValue), digest: request)
+  public static func endorsement(of request: Digest, in epoch: Epoch, at time: Timestamp)
+    -> Statement
+  {
+    Statement(.endorsement, epoch: epoch, sequence: SequenceNumber(time.rawValue), digest: request)
   }
 
   /// The time of a statement of the kind `.proved`.
-  public var provedAt: Timestamp { Timestamp(sequence.rawValue) }
+  public var endorsedAt: Timestamp { Timestamp(sequence.rawValue) }
 
-  /// The most by which `provedAt` may differ from a leader's clock for the statement to count towards
-  /// a proposal. A member could otherwise escape a penalty by dating its statements back.
-  public static let provedAtTolerance = Duration.seconds(600)
+  /// The most by which `endorsedAt` may differ from a leader's clock for the statement to count
+  /// towards a proposal. A member could otherwise escape a penalty by dating its statements back.
+  public static let endorsementTolerance = Duration.seconds(600)
 }

@@ -22,7 +22,7 @@ public struct ProofRequirement: Sendable {
     /// Some claim has no ruling, because the solver hasn't run or wasn't available.
     case unsolved(reason: String)
 
-    /// Whether a quorum's proof may take the place of this finding.
+    /// Whether a quorum's endorsement may take the place of this finding.
     var isOpen: Bool {
       switch self {
       case .inconclusive, .unsolved: true

@@ -226,16 +226,18 @@ package struct Audit: Sendable {
   }
 
   private func computeFindings() -> Findings {
-    var proofs: [ReplicaID: Evidence] = [:]
-    for proof in conflicts where proofs[proof.culprit] == nil {
-      if isProof(proof) { proofs[proof.culprit] = proof }
+    var allEvidence: [ReplicaID: Evidence] = [:]
+    for found in conflicts where allEvidence[found.culprit] == nil {
+      if isValid(found) { allEvidence[found.culprit] = found }
     }
-    for viewChange in viewChanges where proofs[viewChange.signer] == nil {
-      proofs[viewChange.signer] = omission(in: viewChange)
+    for viewChange in viewChanges where allEvidence[viewChange.signer] == nil {
+      allEvidence[viewChange.signer] = omission(in: viewChange)
     }
-    for proof in overstays where proofs[proof.culprit] == nil { proofs[proof.culprit] = proof }
+    for found in overstays where allEvidence[found.culprit] == nil {
+      allEvidence[found.culprit] = found
+    }
     return Findings(
-      violations: violations, evidence: proofs.values.sorted { $0.culprit < $1.culprit })
+      violations: violations, evidence: allEvidence.values.sorted { $0.culprit < $1.culprit })
   }
 
   private var violations: [Findings.Violation] {
@@ -257,8 +259,8 @@ package struct Audit: Sendable {
       && commit.statement.view < viewChange.statement.view
     {
       guard viewChange.reasonToOmitLock(of: commit.statement) == nil else { continue }
-      let proof = Evidence.omission(commit: commit, viewChange: viewChange)
-      if isProof(proof) { return proof }
+      let found = Evidence.omission(commit: commit, viewChange: viewChange)
+      if isValid(found) { return found }
     }
     return nil
   }
@@ -268,7 +270,7 @@ package struct Audit: Sendable {
   private var overstays: [Evidence] {
     // any order: `computeFindings` keeps one piece of evidence for each culprit, and sorts them by culprit.
     let votes = statements.values.filter { $0.statement.kind.isVote }
-    var proofs: [Evidence] = []
+    var allEvidence: [Evidence] = []
     for state in ends {
       for end in votes where end.statement.digest == state.digest {
         let later = votes.filter {
@@ -280,14 +282,14 @@ package struct Audit: Sendable {
             < ($1.statement.sequence, $1.statement.view, $1.statement.kind.rawValue)
         }
         guard let first else { continue }
-        let proof = Evidence.overstay(vote: first, end: end, state: state)
-        if isProof(proof) { proofs.append(proof) }
+        let found = Evidence.overstay(vote: first, end: end, state: state)
+        if isValid(found) { allEvidence.append(found) }
       }
     }
-    return proofs
+    return allEvidence
   }
 
-  private func isProof(_ evidence: Evidence) -> Bool {
+  private func isValid(_ evidence: Evidence) -> Bool {
     (try? evidence.verify(by: verifier)) != nil
   }
 }

@@ -5,9 +5,9 @@ public struct ClientCall: Hashable, Sendable {
     case commands([[UInt8]])
     /// The latest value of the row with this key.
     case row([UInt8])
-    /// A read from the latest state or, if `provedAfter` isn't nil, from a certified state at or
+    /// A read from the latest state or, if `certifiedAfter` isn't nil, from a certified state at or
     /// after that block.
-    indirect case read(Reading, provedAfter: SequenceNumber?)
+    indirect case read(Reading, certifiedAfter: SequenceNumber?)
     indirect case events(after: EventCursor)
     case governance
     indirect case approval(NetworkChange)
@@ -42,16 +42,16 @@ public struct ClientCall: Hashable, Sendable {
 
   /// Reads the first rows of a range, from the latest state or from a certified one.
   public static func read(
-    _ range: RowRange, limit: Int = .max, provedAfter block: SequenceNumber? = nil
+    _ range: RowRange, limit: Int = .max, certifiedAfter block: SequenceNumber? = nil
   ) -> Self {
-    Self(.read(.rows(range: range, limit: limit), provedAfter: block))
+    Self(.read(.rows(range: range, limit: limit), certifiedAfter: block))
   }
 
   /// Asks the application's own query.
   public static func ask(
-    _ query: some Encodable, provedAfter block: SequenceNumber? = nil
+    _ query: some Encodable, certifiedAfter block: SequenceNumber? = nil
   ) throws -> Self {
-    Self(.read(.query(bytes: try CBOR.encode(query)), provedAfter: block))
+    Self(.read(.query(bytes: try CBOR.encode(query)), certifiedAfter: block))
   }
 
   /// Waits until there are certified events after a cursor. The result is an ``EventBatch``.
@@ -64,7 +64,7 @@ public struct ClientCall: Hashable, Sendable {
   public static func approve(_ change: NetworkChange) -> Self { Self(.approval(change)) }
 
   /// For a read of a certified state, the first block that may answer it.
-  package var provedAfter: SequenceNumber? {
+  package var certifiedAfter: SequenceNumber? {
     switch kind {
     case .read(_, let block): block
     case .events(let cursor): cursor.block
@@ -105,13 +105,13 @@ public struct CallOutcome: Equatable, Sendable {
   /// A receipt or a proof of rows. It is boxed to keep `CallOutcome` small: few outcomes have
   /// evidence, and each outcome is copied several times.
   private indirect enum Evidence: Equatable {
-    case rows(RowProof)
+    case rows(MerkleProof)
     case receipt(Receipt)
   }
 
   package init(
     _ results: [CallResult], in block: SequenceNumber, isOrdered: Bool = false,
-    receipt: Receipt? = nil, proof: RowProof? = nil
+    receipt: Receipt? = nil, proof: MerkleProof? = nil
   ) {
     self.results = results
     self.block = block
@@ -120,7 +120,7 @@ public struct CallOutcome: Equatable, Sendable {
   }
 
   /// A proof that third parties can check. Nil unless public rows were read from a certified state.
-  public var proof: RowProof? { if case .rows(let proof) = evidence { proof } else { nil } }
+  public var proof: MerkleProof? { if case .rows(let proof) = evidence { proof } else { nil } }
 
   /// A receipt that third parties can check. Nil unless the call has asked for one.
   public var receipt: Receipt? {

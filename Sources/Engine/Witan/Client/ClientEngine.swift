@@ -19,8 +19,8 @@
 //    members), `SendWindow` (limits the bytes in flight), `NodeChoice` (for a client that calls
 //    through one node).
 // 5. Offline verification: `LightClient` (follows the members, checks certificates), `Receipt`
-//    (proves an execution), `RowProof` (proves rows), `CertifiedBlock` (proves a decision), `Audit`
-//    (finds the members that caused a fork).
+//    (proves an execution), `MerkleProof` (proves rows), `CertifiedBlock` (proves a decision),
+//    `Audit` (finds the members that caused a fork).
 
 /// A client as a value without I/O. It trusts no single replica, and no single replica can stop it
 /// from making progress.
@@ -41,10 +41,10 @@ public struct ClientEngine: Sendable {
     /// Ends a call at once, as if it had timed out.
     case cancel(tag: UInt64)
     /// A replica's reply to a request. It needn't be verified, but must have arrived on the
-    /// connection to its signer. Give `provedKey` only if the connection has authenticated each
-    /// byte as coming from the owner of that key, as TLS does. The client then skips the signature
-    /// check, unless the call needs a receipt.
-    indirect case reply(Reply, provedKey: PublicKey? = nil)
+    /// connection to its signer. Give `authenticatedKey` only if the connection has authenticated
+    /// each byte as coming from the owner of that key, as TLS does. The client then skips the
+    /// signature check, unless the call needs a receipt.
+    indirect case reply(Reply, authenticatedKey: PublicKey? = nil)
     /// A replica's answer to a query. It needn't be verified, but must have arrived on the
     /// connection to its signer.
     indirect case answer(Answer)
@@ -194,7 +194,7 @@ public struct ClientEngine: Sendable {
       if reply.body.outcome == .refused(.busy), members.seat(of: reply.signer) != nil {
         deliveries.recordBusy(reply.body.request, at: reply.signer, now.uptime)
       }
-      feed(.reply(reply, provedKey: key))
+      feed(.reply(reply, authenticatedKey: key))
     case .answer(let answer): feed(.answer(answer))
     case .disconnected: session.bringResendForward(at: now.uptime)
     case .timer: fireTimers()

@@ -10,7 +10,7 @@ extension ClientSession {
     case abandon(tag: UInt64)
     /// A reply to a request. It needn't be verified, but must have arrived on the connection to its
     /// signer.
-    case reply(Reply, provedKey: PublicKey? = nil)
+    case reply(Reply, authenticatedKey: PublicKey? = nil)
     /// An answer to a query. It needn't be verified, but must have arrived on the connection to its
     /// signer.
     case answer(Answer)
@@ -68,6 +68,6 @@ extension ClientSession {
     /// Nil unless this is the result of a bundle that was submitted `withReceipt`.
     package var receipt: Receipt?
     /// Nil unless it was a certified read.
-    package var proof: RowProof?
+    package var proof: MerkleProof?
   }
 }

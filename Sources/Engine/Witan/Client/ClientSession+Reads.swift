@@ -374,7 +374,7 @@ extension ClientSession {
       }
       executed.raise(to: answer.statement.sequence)
       let proof = answer.body.certification.map {
-        RowProof(of: query.content, $0, lineage: light.lineage)
+        MerkleProof(of: query.content, $0, lineage: light.lineage)
       }
       let result = Success(bytes: bytes, block: answer.statement.sequence, proof: proof)
       finish(readAt: index, .success(result), into: &effects)

@@ -100,7 +100,8 @@ extension ClientSession {
     awaited.map(reply.body.answers) ?? false
   }
 
-  mutating func onReply(_ reply: Reply, provedKey: PublicKey?, into effects: inout [Effect]) {
+  mutating func onReply(_ reply: Reply, authenticatedKey: PublicKey?, into effects: inout [Effect])
+  {
     guard awaits(reply) else { return }
     guard reply.statement.epoch == light.epoch else {
       if reply.statement.epoch > light.epoch {
@@ -108,14 +109,15 @@ extension ClientSession {
       }
       return
     }
-    var provedKey = provedKey
+    var authenticatedKey = authenticatedKey
     // An authenticated connection normally replaces the signature check. A receipt must convince
     // third parties, who can't see the connection, so its signatures have to be checked.
     if case .requesting(let outstanding) = phase, outstanding.bundle.needsReceipt {
-      provedKey = nil
+      authenticatedKey = nil
     }
     do throws(MessageError) {
-      onVerifiedReply(try light.verifier.verify(reply, provedKey: provedKey), into: &effects)
+      onVerifiedReply(
+        try light.verifier.verify(reply, authenticatedKey: authenticatedKey), into: &effects)
     } catch { effects.append(.report(reply.signer, .answer(error))) }
   }
 

@@ -165,7 +165,7 @@ package struct ClientSession: Sendable {
     case .read(let tag, let question, let read):
       beginRead(read, tag: tag, question: question, into: &effects)
     case .abandon(let tag): abandon(tag, into: &effects)
-    case .reply(let reply, let key): onReply(reply, provedKey: key, into: &effects)
+    case .reply(let reply, let key): onReply(reply, authenticatedKey: key, into: &effects)
     case .answer(let answer): onAnswer(answer, into: &effects)
     case .timer: handleTimeouts(into: &effects)
     }

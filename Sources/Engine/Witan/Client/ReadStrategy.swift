@@ -39,7 +39,7 @@ struct ReadStrategy: Sendable {
 
   init(_ call: ClientCall) {
     self.call = call
-    least = call.provedAfter
+    least = call.certifiedAfter
     isProved = least != nil
   }
 

@@ -74,8 +74,8 @@ public struct Succession {
       let end = change?.certificate.sequence ?? SequenceNumber(.max)
       for record in records where record.epoch == verifier.latestEpoch {
         switch record {
-        case .stable(let proof) where proof.sequence < end:
-          certified.append(proof.summary)
+        case .stable(let certificate) where certificate.sequence < end:
+          certified.append(certificate.summary)
         default:
           guard let candidate = Candidate(record, verifier), candidate.sequence <= end else {
             continue
@@ -130,12 +130,14 @@ public struct Succession {
       }
       for record in source.records where record.epoch == verifier.latestEpoch {
         switch record {
-        case .decided(let proof):
-          try add(proof.digest, at: proof.sequence, unless: verifier.validationError(of: proof))
-        case .stable(let proof):
+        case .decided(let certificate):
           try add(
-            proof.summary.lastBlock, at: proof.sequence, unless: verifier.validationError(of: proof)
-          )
+            certificate.digest, at: certificate.sequence,
+            unless: verifier.validationError(of: certificate))
+        case .stable(let certificate):
+          try add(
+            certificate.summary.lastBlock, at: certificate.sequence,
+            unless: verifier.validationError(of: certificate))
         case .epoch(let next):
           try add(
             next.certificate.summary.digest, at: 0, unless: verifier.validationError(of: next))
@@ -149,7 +151,7 @@ public struct Succession {
     return change
   }
 
-  /// A block that may have been executed, with the strength of its proof.
+  /// A block that may have been executed, with the strength of its certificate.
   private struct Candidate {
     let sequence: SequenceNumber
     let digest: Digest
@@ -158,10 +160,10 @@ public struct Succession {
 
     init?(_ record: Journal.Record, _ verifier: Verifier) {
       switch record {
-      case .decided(let proof):
-        sequence = proof.sequence
-        digest = proof.digest
-        view = proof.view
+      case .decided(let certificate):
+        sequence = certificate.sequence
+        digest = certificate.digest
+        view = certificate.view
         isDecided = true
       case .locked(let lock):
         guard let members = verifier.members(of: lock.epoch),

@@ -84,7 +84,7 @@ extension MessageError {
     case .malformed, .badSignature: true
     // A correct sender can exceed a limit if it knows other parameters than this replica.
     case .overLimit: false
-    default: provesFault
+    default: impliesFaultySender
     }
   }
 }

@@ -1,4 +1,5 @@
-/// Client queries. They are answered from the executed state, or with a proof from a certified one.
+/// Client queries. They are answered from the executed state, or with a Merkle proof from a
+/// certified one.
 extension Engine {
   mutating func enqueueQuery(_ query: Query, from connection: UInt64) {
     guard connections.isOpen(connection) else { return }
@@ -47,9 +48,9 @@ extension Engine {
         ? .attested : .certified(stable, knownEpoch: query.knownEpoch)
       summary = stable.summary
     }
-    // Refuse a query from an earlier epoch, unless its answer comes with a proof. The client would
-    // ignore an answer signed in an epoch that it doesn't know. The refusal also keeps a former
-    // member from replaying the queries that it saw while it was a member.
+    // Refuse a query from an earlier epoch, unless its answer comes with a Merkle proof. The client
+    // would ignore an answer signed in an epoch that it doesn't know. The refusal also keeps a
+    // former member from replaying the queries that it saw while it was a member.
     if !basis.hasProof, query.knownEpoch < replica.epoch {
       return sendRefusal(of: query, .stale, on: connection)
     }
@@ -92,8 +93,8 @@ extension Engine {
     Array(replica.lineage.changes(after: epoch).prefix(Bounds.lineage))
   }
 
-  /// Sends the application's answer, with its proof if the read was certified. A certified read
-  /// without a proof is refused.
+  /// Sends the application's answer, with its Merkle proof if the read was certified. A certified
+  /// read without a proof is refused.
   mutating func sendQueryResult(_ ticket: QueryTicket, _ result: QueryResult) {
     guard let (entry, basis) = queries.close(ticket, cost: result.cost) else {
       return report(.unexpectedAnswer)
@@ -123,7 +124,7 @@ extension Engine {
       case .refused: sequence = replica.executed
       case .result where result.proof.isEmpty: outcome = .refused(.unprovable)
       case .result where result.proof.count > Bounds.queryBytes:
-        // Clients reject a proof of this length, so tell the client why it gets no result.
+        // Clients reject a Merkle proof of this length, so tell the client why it gets no result.
         outcome = .refused(.resultTooLong)
       case .result:
         certification = AnswerBody.Certification(certificate: certificate, proof: result.proof)

@@ -160,7 +160,7 @@ extension Inbox.Label {
     case .client: lane = Call.isQuery(frame) ? .queries(sender) : .requests(sender)
     // Forwarded requests and statements that claims are proved are caused by clients. Queue them
     // with the clients' work, so that the member's votes don't wait behind them.
-    case .replica where tag == Message.requestTag || kind == .proved: lane = .requests(sender)
+    case .replica where tag == Message.requestTag || kind == .endorsement: lane = .requests(sender)
     case .replica(let id):
       lane = .replica(members.seat(of: id) == nil ? nil : id)
       // Estimate the signatures from the frame's length, up to a limit for its kind. A decided

@@ -11,7 +11,7 @@ struct Queries: Sendable {
   /// The state that an answer is based on.
   enum Basis: Sendable {
     case executed
-    /// The state of a checkpoint, without a proof.
+    /// The state of a checkpoint, without a Merkle proof.
     case attested
     /// The state of a checkpoint, for a client that knows the members up to this epoch.
     case certified(CheckpointCertificate, knownEpoch: Epoch)

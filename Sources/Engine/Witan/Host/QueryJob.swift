@@ -40,8 +40,8 @@ public struct QueryJob: Sendable {
     return QueryResult(answer, at: executed, cost: state.meter.cost)
   }
 
-  /// The answer from a checkpoint's state, with a proof unless the read is attested. Nil if that
-  /// state can't be read.
+  /// The answer from a checkpoint's state, with a Merkle proof unless the read is attested. Nil if
+  /// that state can't be read.
   private func result(under checkpoint: CheckpointSummary) -> QueryResult? {
     let state = StateMap(root: checkpoint.applicationRoot, in: application.state.reader.source)
     if ticket.isAttested {

@@ -96,7 +96,7 @@ public struct QueryTicket: Hashable, Sendable {
   public let query: Digest
   /// The connection on which the query arrived, which is the only one that gets the answer.
   let connection: UInt64
-  /// Whether this is an attested read, which is answered from a checkpoint without a proof.
+  /// Whether this is an attested read, which is answered from a checkpoint without a Merkle proof.
   var isAttested = false
   /// The epoch in which the query arrived.
   var epoch: Epoch = 0
@@ -108,7 +108,8 @@ public struct QueryResult: Sendable {
   public let outcome: Outcome
   /// The last sequence executed in the state that answered.
   public let sequence: SequenceNumber
-  /// For a certified read, the proof of the result against the root of the checkpoint's state.
+  /// For a certified read, the Merkle proof of the result against the root of the checkpoint's
+  /// state.
   public let proof: [UInt8]
   /// The cost of the rows that were read, and of the answer and its proof.
   private(set) var cost: Int

@@ -27,7 +27,7 @@ public indirect enum Report: Sendable {
   case enteredEpoch(Epoch, Membership)
   /// The application named members that can't form an epoch. The present ones stay.
   case impossibleMembers(SequenceNumber, MembershipError)
-  /// Proof of a fault.
+  /// Evidence of a fault.
   case evidence(Evidence)
   /// A member has said that it has proved a false claim.
   case falseEndorsement(FalseEndorsement)

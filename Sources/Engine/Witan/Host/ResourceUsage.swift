@@ -65,7 +65,7 @@ extension Engine {
     let checkpoints = parameters.window
     // Evidence is kept against members of this and all earlier epochs. For each member, that is at
     // most one conflict for each kind of statement, and one omission.
-    let proofs = 7 * (peers + UInt64(Membership.memberLimit) * replica.epoch.rawValue)
+    let evidence = 7 * (peers + UInt64(Membership.memberLimit) * replica.epoch.rawValue)
     // Count the bytes of each block once, because the replica and its journal share its storage.
     // The bound assumes at least eight slots, because tiny windows need a few extra blocks.
     let blocks = replica.window.blocks
@@ -100,7 +100,7 @@ extension Engine {
         "states for others", replica.checkpoints.servedCount,
         atMost: UInt64(CheckpointBook.servedLimit) + fetchers),
       .init("kept states", keptRoots.count / 2, atMost: 8 * checkpoints + 12 + fetchers),
-      .init("proofs of faults", replica.evidence.evidence.count, atMost: proofs),
+      .init("evidence of faults", replica.evidence.evidence.count, atMost: evidence),
     ])
   }
 }

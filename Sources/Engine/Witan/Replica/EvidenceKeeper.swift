@@ -6,7 +6,7 @@ struct EvidenceKeeper: Sendable {
     var isOmission: Bool
   }
 
-  /// For each culprit and kind of offence, the index of its proof in `evidence`.
+  /// For each culprit and kind of offence, the index of its evidence in `evidence`.
   private var charges: [Charge: Int] = [:]
   private var culprits: Set<PublicKey> = []
   private(set) var evidence: [Evidence] = []
@@ -16,21 +16,21 @@ struct EvidenceKeeper: Sendable {
   func hasEvidence(against key: PublicKey) -> Bool { !culprits.isEmpty && culprits.contains(key) }
 
   /// Stores evidence, and returns false if evidence of the same kind against this key is already
-  /// stored. Evidence from a later epoch replaces the stored proof instead, so that a member that
-  /// keeps misbehaving can be slashed again.
-  mutating func store(_ proof: Evidence, against culprit: PublicKey) -> Bool {
+  /// stored. Evidence from a later epoch replaces the stored evidence instead, so that a member
+  /// that keeps misbehaving can be slashed again.
+  mutating func store(_ found: Evidence, against culprit: PublicKey) -> Bool {
     var charge = Charge(
-      culprit: culprit, kind: proof.statement.statement.kind, isOmission: true)
-    if case .conflict = proof { charge.isOmission = false }
-    if case .omission = proof { charge.kind = .viewChange }
+      culprit: culprit, kind: found.statement.statement.kind, isOmission: true)
+    if case .conflict = found { charge.isOmission = false }
+    if case .omission = found { charge.kind = .viewChange }
     if let index = charges[charge] {
-      guard proof.epoch > evidence[index].epoch else { return false }
-      evidence[index] = proof
+      guard found.epoch > evidence[index].epoch else { return false }
+      evidence[index] = found
       return true
     }
     charges[charge] = evidence.count
     culprits.insert(culprit)
-    evidence.append(proof)
+    evidence.append(found)
     return true
   }
 }

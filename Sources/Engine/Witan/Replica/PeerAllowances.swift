@@ -64,7 +64,7 @@ struct PeerAllowances: Sendable {
   /// The cost of a refused message. Late and repeated messages are free, since correct replicas
   /// send them, too.
   static func cost(of rejection: MessageError) -> Int64 {
-    rejection.provesFault ? 64 : rejection == .unsolicited ? 4 : 0
+    rejection.impliesFaultySender ? 64 : rejection == .unsolicited ? 4 : 0
   }
 
   /// Charges a peer for a refused message. Refills the bucket first, so that a fault after a long

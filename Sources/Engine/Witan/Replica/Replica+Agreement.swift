@@ -177,8 +177,8 @@ extension Replica {
   {
     // Another block is already decided at this height. If that happened in this view or an earlier
     // one, and at most f members are faulty, the leader has proposed two blocks. The rejection
-    // still doesn't count as proof of a fault, because only the leader's own signatures could prove
-    // that.
+    // still doesn't count as evidence of a fault, because only the leader's own signatures could
+    // prove that.
     if let decided = window[header.height].decidedDigest, decided != header.digest {
       return .superseded
     }

@@ -3,17 +3,17 @@ extension Replica {
   /// statements is also broadcast, so that the others stop following a convicted leader too.
   /// Evidence of an omitted lock isn't broadcast, because it contains a whole view-change and is
   /// large.
-  mutating func storeAndSendEvidence(_ proof: Evidence, into effects: inout Effects) {
-    guard storeEvidence(proof, into: &effects), ownSeat != nil, case .conflict = proof else {
+  mutating func storeAndSendEvidence(_ found: Evidence, into effects: inout Effects) {
+    guard storeEvidence(found, into: &effects), ownSeat != nil, case .conflict = found else {
       return
     }
-    effects.append(.send(.evidence(seal(.evidence, proof, view: 0, sequence: 0)), to: nil))
+    effects.append(.send(.evidence(seal(.evidence, found, view: 0, sequence: 0)), to: nil))
   }
 
   /// Stores evidence that another member found.
-  mutating func onEvidence(_ proof: Evidence, into effects: inout Effects) -> MessageError? {
-    guard storeEvidence(proof, into: &effects) else { return .duplicate }
-    if !isLeader, proof.culprit == currentLeader, evidence.hasEvidence(against: members[leader].key)
+  mutating func onEvidence(_ found: Evidence, into effects: inout Effects) -> MessageError? {
+    guard storeEvidence(found, into: &effects) else { return .duplicate }
+    if !isLeader, found.culprit == currentLeader, evidence.hasEvidence(against: members[leader].key)
     {
       suspectLeader(.equivocated, into: &effects)
     }
@@ -22,12 +22,12 @@ extension Replica {
 
   /// Stores and reports evidence. Returns false if the culprit's key isn't known, or if evidence of
   /// the same kind against it is already stored for that epoch or a later one.
-  private mutating func storeEvidence(_ proof: Evidence, into effects: inout Effects) -> Bool {
-    guard let members = verifier.members(of: proof.epoch),
-      let key = members.seat(of: proof.culprit).map({ members[$0].key }),
-      evidence.store(proof, against: key)
+  private mutating func storeEvidence(_ found: Evidence, into effects: inout Effects) -> Bool {
+    guard let members = verifier.members(of: found.epoch),
+      let key = members.seat(of: found.culprit).map({ members[$0].key }),
+      evidence.store(found, against: key)
     else { return false }
-    effects.report(.evidence(proof))
+    effects.report(.evidence(found))
     return true
   }
 

@@ -22,7 +22,7 @@
 // 6. Catching up and restarting: `Replica+StateTransfer` (the messages) and `StateTransfer` (whom
 //    to ask for what), `Replica+Recovery` (a restart from the journal), `Rejoining` (a restart
 //    without it).
-// 7. The rest: `Replica+Evidence` and `EvidenceKeeper` (proofs of misbehaviour),
+// 7. The rest: `Replica+Evidence` and `EvidenceKeeper` (evidence of misbehaviour),
 //    `Replica+Invariants` (self-checks), `Keyring` (key rotation), and the folder `Followers`
 //    (nodes that execute blocks without voting).
 

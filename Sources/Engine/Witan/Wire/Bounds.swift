@@ -9,7 +9,7 @@ public enum Bounds {
   public static let operations = 4_096
   /// The maximum size of an operation.
   public static let operationBytes = blockBytes
-  /// The maximum size of a client's query, and of the proof in its answer.
+  /// The maximum size of a client's query, and of the Merkle proof in its answer.
   public static let queryBytes = 1 << 20
   /// The maximum size of a result in a reply.
   public static let replyBytes = 65_536
@@ -21,7 +21,7 @@ public enum Bounds {
   public static let chunkPages = 64
   /// The size at which a replica stops adding pages to a chunk of state.
   public static let chunkBytes = 1 << 18
-  /// The maximum number of leaves of a Merkle tree, and of pages in a proof.
+  /// The maximum number of leaves of a Merkle tree, and of pages in a Merkle proof.
   public static let leaves = 1 << 20
   /// The maximum number of digests in a Merkle path.
   public static let pathLength = 20

@@ -56,7 +56,7 @@ public struct CheckpointSummary: Hashable, Sendable, Canonical {
   }
 }
 
-/// Proof that a quorum reached a state, which makes the checkpoint stable. A correct member votes
+/// Shows that a quorum reached a state, which makes the checkpoint stable. A correct member votes
 /// once for each checkpoint, so two certificates with different states at one sequence prove that
 /// all members that signed both are faulty.
 public struct CheckpointCertificate: Equatable, Sendable, Canonical {

@@ -1,4 +1,4 @@
-/// Proof that a block was decided: the commits of a quorum. Only the epoch's members are needed to
+/// Shows that a block was decided: the commits of a quorum. Only the epoch's members are needed to
 /// verify it.
 @_documentation(visibility: internal)
 public struct CommitCertificate: Equatable, Sendable, Canonical {

@@ -151,7 +151,7 @@ extension StatementKind {
   var isExclusive: Bool {
     switch self {
     case .prePrepare, .prepare, .commit, .checkpoint, .viewChange, .newView: true
-    case .status, .fetchBlock, .fetchRequests, .proved, .fetchViewChanges, .block, .decision,
+    case .status, .fetchBlock, .fetchRequests, .endorsement, .fetchViewChanges, .block, .decision,
       .fetchState, .manifest, .chunk, .evidence, .reply, .answer, .feed:
       false
     }

@@ -1,6 +1,7 @@
-/// Proof that a replica is faulty, which a third party can verify with the genesis. There is never
-/// evidence against a correct replica, because its journal keeps it from contradicting its earlier
-/// statements, even after a restart. The enum is `indirect` because evidence is large and rare.
+/// Evidence that a replica is faulty, which a third party can verify with the genesis. There is
+/// never evidence against a correct replica, because its journal keeps it from contradicting its
+/// earlier statements, even after a restart. The enum is `indirect` because evidence is large and
+/// rare.
 public indirect enum Evidence: Equatable, Sendable {
   /// Two signed statements of which a correct replica signs at most one.
   case conflict(SignedStatement, SignedStatement)

@@ -1,4 +1,4 @@
-/// Proof that a block was prepared or decided. A replica that holds a lock must show it in its
+/// Shows that a block was prepared or decided. A replica that holds a lock must show it in its
 /// later view-changes, so that a new view proposes a decided block again.
 ///
 /// A replica that learned of a decision from others has no prepares to show, only commits.

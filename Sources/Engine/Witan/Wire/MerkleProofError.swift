@@ -1,4 +1,4 @@
-/// The reason why a proof isn't accepted.
+/// The reason why a Merkle proof isn't accepted.
 public enum MerkleProofError: Error, Hashable, Sendable, CustomStringConvertible {
   case noProof
   case malformed(FormatError)

@@ -16,12 +16,13 @@
 //    CommitCertificate, Lock (either certificate), Checkpoint and ViewChange.
 // 4. Catching up: Status (retransmission), State (state transfer) and Feed (blocks for followers).
 // 5. Clients: Call, Request, Request+Footprint (the size that limits count), Query, Reply,
-//    MerkleTree (one signature for many replies) and MerkleProofError (why a proof is refused).
+//    MerkleTree (one signature for many replies) and MerkleProofError (why a Merkle proof is
+//    refused).
 // 6. Configuration: Genesis, Parameters and TrustedCheckpoint (a later starting point).
 // 7. Verification: Verifier, Verified, Verifier+Nested (the bodies of messages), Verifier+Terms
 //    (which blocks an epoch's members may certify), Verifier+Clients (replies and answers),
 //    Verifier+Horizon (the known epochs) and MessageError (why an input is refused).
-// 8. Proofs of misbehaviour: Evidence and Evidence+Verification.
+// 8. Evidence of misbehaviour: Evidence and Evidence+Verification.
 // 9. Encoding: Canonical, ByteWriter, ByteReader, Bounds (size limits), FormatError (decoding
 //    errors) and WirePart (a message as a tree of fields, for the simulator).
 
@@ -62,10 +63,10 @@ public indirect enum Message: Equatable, Sendable {
   case manifest(Sealed<Manifest>)
   /// A chunk of a checkpoint's state.
   case chunk(Sealed<StateChunk>)
-  /// Proof that a member is faulty.
+  /// Evidence that a member is faulty.
   case evidence(Sealed<Evidence>)
   /// The sender's solver has proved the claims (logical statements) of a client's request.
-  case proved(SignedStatement)
+  case endorsement(SignedStatement)
   /// A message between a follower, which doesn't vote, and a node that sends it blocks.
   case feed(Sealed<Feed>)
   /// A client's request, forwarded by a replica.
@@ -76,13 +77,13 @@ public indirect enum Message: Equatable, Sendable {
   var asksForHelp: Bool { kind == .status || kind == .fetchState }
 
   /// Whether a replica other than the signer may deliver this message. The messages of agreement,
-  /// evidence, `proved` and clients' requests may be relayed. Questions and their answers may not,
-  /// because they concern only two replicas.
+  /// evidence, endorsements and clients' requests may be relayed. Questions and their answers may
+  /// not, because they concern only two replicas.
   package var mayBeRelayed: Bool {
     // A compact pre-prepare must come from the leader itself, because the receiver may have to ask
     // the leader for missing requests.
     if case .compactPrePrepare = self { return false }
-    return kind.map { $0.isExclusive || $0 == .evidence || $0 == .proved } ?? true
+    return kind.map { $0.isExclusive || $0 == .evidence || $0 == .endorsement } ?? true
   }
 
   static let requestTag: UInt8 = 32
@@ -107,7 +108,7 @@ public indirect enum Message: Equatable, Sendable {
     case .manifest: .manifest
     case .chunk: .chunk
     case .evidence: .evidence
-    case .proved: .proved
+    case .endorsement: .endorsement
     case .feed: .feed
     case .request: nil
     }
@@ -117,7 +118,7 @@ public indirect enum Message: Equatable, Sendable {
   public var signed: SignedStatement? {
     switch self {
     case .prepare(let signed), .commit(let signed), .checkpoint(let signed),
-      .fetchBlock(let signed), .proved(let signed):
+      .fetchBlock(let signed), .endorsement(let signed):
       signed
     case .prePrepare(let sealed), .block(let sealed): sealed.signed
     case .compactPrePrepare(let sealed): sealed.signed
@@ -167,7 +168,7 @@ extension Message: Canonical {
     // A statement begins with its kind, which is the tag of the frame.
     switch self {
     case .prepare(let signed), .commit(let signed), .checkpoint(let signed),
-      .fetchBlock(let signed), .proved(let signed):
+      .fetchBlock(let signed), .endorsement(let signed):
       writer.write(signed)
     case .prePrepare(let sealed), .block(let sealed): writer.write(sealed)
     case .compactPrePrepare(let sealed): writer.write(tag: Self.compactTag, sealed)
@@ -218,7 +219,7 @@ extension Message: Canonical {
     case .manifest: self = .manifest(try Sealed(kind, from: &reader))
     case .chunk: self = .chunk(try Sealed(kind, from: &reader))
     case .evidence: self = .evidence(try Sealed(kind, from: &reader))
-    case .proved: self = .proved(try SignedStatement(kind, from: &reader))
+    case .endorsement: self = .endorsement(try SignedStatement(kind, from: &reader))
     case .feed: self = .feed(try Sealed(kind, from: &reader))
     case .reply, .answer: throw .unknownTag(tag, of: "message")
     }

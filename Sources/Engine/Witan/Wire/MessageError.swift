@@ -61,7 +61,7 @@ public enum MessageError: Error, Hashable, Sendable, CustomStringConvertible {
   /// Whether the signer must be faulty, because no correct replica signs such a message. Where a
   /// proposal is refused for contradicting earlier decisions, this conclusion assumes that faulty
   /// members have at most f voting power.
-  package var provesFault: Bool {
+  package var impliesFaultySender: Bool {
     switch self {
     // These faults depend on which epochs this replica knows. A correct sender may know more or
     // fewer epochs, so they prove nothing.

@@ -36,9 +36,9 @@ public struct Parameters: Hashable, Sendable, Canonical {
   /// undecided. In an idle network, the leader proposes without this delay.
   public var batchDelay: Duration = .milliseconds(20)
   /// The time after a write at which the leader adds an empty block, which causes a checkpoint. The
-  /// write can then be read with a proof, and its events are delivered. With 0, both wait for the
-  /// checkpoint interval, and a member that rejoins after losing its journal has to wait until
-  /// clients cause enough blocks.
+  /// write can then be read with a Merkle proof, and its events are delivered. With 0, both wait
+  /// for the checkpoint interval, and a member that rejoins after losing its journal has to wait
+  /// until clients cause enough blocks.
   public var certificationDelay: Duration = .milliseconds(250)
   /// The total size of an application's rows and alarms beyond which commands can't add to them.
   /// Each row or alarm counts in steps of 256 bytes. 0 means no limit.
@@ -63,7 +63,7 @@ public struct Parameters: Hashable, Sendable, Canonical {
   public var digestThreshold: UInt32 = 4_096
   /// The number of written rows above which a checkpoint may store them as a delta: a small,
   /// separate tree that is merged into the rest of the state later. Deltas make writes to a large
-  /// state several times cheaper, but make proofs longer.
+  /// state several times cheaper, but make Merkle proofs longer.
   public var deltaThreshold: UInt32 = 256
 
   /// The latest version of the protocol that this library implements.

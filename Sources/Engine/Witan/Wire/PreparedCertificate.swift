@@ -1,4 +1,4 @@
-/// Proof that a block was prepared: the leader's proposal and the prepares of a quorum (OSDI '99
+/// Shows that a block was prepared: the leader's proposal and the prepares of a quorum (OSDI '99
 /// §4.2). No other block can be prepared in that view at that sequence.
 @_documentation(visibility: internal)
 public struct PreparedCertificate: Equatable, Sendable, Canonical {

@@ -6,8 +6,8 @@ public struct Query: Equatable, Sendable, Canonical {
     /// The client waits for equal answers from a quorum, which answers from the latest executed
     /// state.
     case fast
-    /// The client checks a proof from a single replica, for a stable checkpoint at `since` or
-    /// later.
+    /// The client checks a Merkle proof from a single replica, for a stable checkpoint at `since`
+    /// or later.
     case certified(since: SequenceNumber)
     /// The client waits for equal answers from a quorum, for a stable checkpoint at `since` or
     /// later. Unlike a proof, which includes adjacent rows, these reveal nothing but the answer.

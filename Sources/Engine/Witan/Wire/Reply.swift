@@ -238,7 +238,7 @@ public typealias Answer = Sealed<AnswerBody>
 
 @_documentation(visibility: internal)
 public struct AnswerBody: StatementBody {
-  /// The proof of a certified read.
+  /// The Merkle proof of a certified read.
   package struct Certification: Equatable, Sendable, Canonical {
     /// The stable checkpoint that contains the application's root.
     package let certificate: CheckpointCertificate
@@ -272,7 +272,7 @@ public struct AnswerBody: StatementBody {
   /// `Bounds.lineage` of them. Even a refusal includes them, because the client needs them to
   /// verify the answer's signature.
   package let lineage: [EpochChange]
-  /// The proof of a certified read. Nil for a refusal.
+  /// The Merkle proof of a certified read. Nil for a refusal.
   package let certification: Certification?
 
   package init(

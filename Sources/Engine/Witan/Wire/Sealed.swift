@@ -61,7 +61,7 @@ extension StatementKind {
   /// The type of the body for this kind of statement, or nil if there is none.
   var body: (any StatementBody.Type)? {
     switch self {
-    case .prepare, .commit, .checkpoint, .fetchBlock, .proved, .reply: nil
+    case .prepare, .commit, .checkpoint, .fetchBlock, .endorsement, .reply: nil
     case .prePrepare, .block: Block.self
     case .viewChange: ViewChangeBody.self
     case .newView: NewViewBody.self

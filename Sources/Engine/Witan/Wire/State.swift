@@ -50,8 +50,8 @@ public struct Manifest: StatementBody {
 }
 
 /// The answer to a `StateQuery` for pages: the wanted pages that the sender has, up to about
-/// `Bounds.chunkBytes`. The pages need no proof, because the receiver asked for them by their
-/// digests.
+/// `Bounds.chunkBytes`. The pages need no Merkle proof, because the receiver asked for them by
+/// their digests.
 @_documentation(visibility: internal)
 public struct StateChunk: StatementBody {
   /// The digest of the `StateQuery` that this answers.

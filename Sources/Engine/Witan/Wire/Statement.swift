@@ -33,11 +33,11 @@ public enum StatementKind: UInt8, CaseIterable, Sendable {
   case answer = 15
   /// Asks for view-changes that a new-view names.
   case fetchViewChanges = 16
-  /// Sends proof that a member is faulty.
+  /// Sends evidence that a member is faulty.
   case evidence = 17
   /// The sender's solver has proved the claims (logical statements) of the request with the
-  /// statement's digest: see ``Statement/proved(_:in:at:)``.
-  case proved = 18
+  /// statement's digest: see ``Statement/endorsement(of:in:at:)``.
+  case endorsement = 18
   /// Asks the leader for requests that its proposal names by their digests.
   case fetchRequests = 19
   /// A message between a follower, which doesn't vote, and a node that sends it blocks.

@@ -6,18 +6,19 @@ extension Verifier {
     return try markVerified(reply, signed: reply.signed)
   }
 
-  /// Verifies a reply from a connection whose peer has authenticated itself with `provedKey`. If
-  /// that is the signer's key in the reply's epoch, the signature would prove nothing more to the
-  /// receiver, and isn't checked.
-  func verify(_ reply: Reply, provedKey: PublicKey?) throws(MessageError) -> Verified<Reply> {
+  /// Verifies a reply from a connection whose peer has authenticated itself with
+  /// `authenticatedKey`. If that is the signer's key in the reply's epoch, the signature would
+  /// prove nothing more to the receiver, and isn't checked.
+  func verify(_ reply: Reply, authenticatedKey: PublicKey?) throws(MessageError) -> Verified<Reply>
+  {
     guard reply.statement.kind == .reply, let members = members(of: reply.statement.epoch),
-      let seat = members.seat(of: reply.signer), members[seat].key == provedKey
+      let seat = members.seat(of: reply.signer), members[seat].key == authenticatedKey
     else { return try verify(reply) }
     return markVerified(reply, sentFrom: seat)
   }
 
   /// Checks the signer's membership and signature and, for a certified answer, the certificate. The
-  /// application has to check the proof of the result.
+  /// application has to check the Merkle proof of the result.
   ///
   /// The epoch changes in the answer are followed first, because the signer may be a member of an
   /// epoch that isn't known yet.

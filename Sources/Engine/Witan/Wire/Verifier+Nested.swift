@@ -240,7 +240,8 @@ extension Verifier {
     guard statement.sequence == selection.base else { return .badNewView("the checkpoint") }
     // The checkpoint that began the epoch is the lowest one in it. If it is also the highest one
     // shown, all view-changes must show that same checkpoint. One of them is from a correct member,
-    // so the checkpoint is genuine even if this verifier couldn't check it (see `isUnproven(_:)`).
+    // so the checkpoint is genuine even if this verifier couldn't check it (see
+    // `restsOnUnknownEpochStart(_:)`).
     if let start = selection.certificate, start.endsEpoch,
       viewChanges.contains(where: { $0.body.stable?.summary.digest != start.summary.digest })
     {

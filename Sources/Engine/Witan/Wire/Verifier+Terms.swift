@@ -29,7 +29,7 @@ extension Verifier {
   /// Whether a view-change claims that its checkpoint began the epoch, while this verifier doesn't
   /// know how the epoch began, because it started from a later trusted checkpoint. The verifier can
   /// neither confirm nor refute such a claim: see `validationError(of:restingOn:)`.
-  func isUnproven(_ viewChange: ViewChange) -> Bool {
+  func restsOnUnknownEpochStart(_ viewChange: ViewChange) -> Bool {
     viewChange.body.stable?.endsEpoch == true
       && terms.contains { $0.epoch == viewChange.statement.epoch && !$0.isWhole }
   }

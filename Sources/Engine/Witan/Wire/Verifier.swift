@@ -241,7 +241,7 @@ public struct Verifier: Sendable {
     of message: Message, seat: Seat, members: Membership
   ) throws(MessageError) {
     switch message {
-    case .prepare, .commit, .fetchBlock, .proved, .status, .fetchState, .chunk: break
+    case .prepare, .commit, .fetchBlock, .endorsement, .status, .fetchState, .chunk: break
     case .checkpoint(let vote):
       // A checkpoint vote must name view 0. Otherwise a member could vote for two states under
       // different views, and the two votes wouldn't count as evidence of equivocation.

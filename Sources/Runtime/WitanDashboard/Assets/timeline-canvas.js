@@ -6,7 +6,7 @@ export const gutter = 52
 const [axisHeight, waitHeight, faultHeight] = [20, 58, 22]
 /** With more messages in sight, none could be told from another. */
 const mostMessages = 2500
-const markLabels = { FAULT_PROVED: 'convicted', STATE_INSTALLED: 'installs a state', STATE_DIVERGED: 'wrong state', PROPOSAL_REFUSED: 'refuses a block', LEADER_SUSPECTED: 'suspects the leader' }
+const markLabels = { EVIDENCE_FOUND: 'convicted', STATE_INSTALLED: 'installs a state', STATE_DIVERGED: 'wrong state', PROPOSAL_REFUSED: 'refuses a block', LEADER_SUSPECTED: 'suspects the leader' }
 
 /** Blocks have cool colours, and their rivals hot ones. */
 export const blockColour = (row, history) =>
@@ -216,7 +216,7 @@ export class Drawing {
   #marks(lane) {
     const y = this.#y(lane.id) + this.lane * .3
     // A conviction gets its label first.
-    const marks = between(lane.marks, this.from, this.to).sort((a, b) => (b.kind == 'FAULT_PROVED') - (a.kind == 'FAULT_PROVED'))
+    const marks = between(lane.marks, this.from, this.to).sort((a, b) => (b.kind == 'EVIDENCE_FOUND') - (a.kind == 'EVIDENCE_FOUND'))
     for (const [words, rows] of Map.groupBy(marks, row => markLabels[row.kind] ?? row.words)) {
       const colour = { STATE_INSTALLED: this.s2, LEADER_SUSPECTED: this.s1 }[rows[0].kind] ?? this.warning
       for (const [row] of Map.groupBy(rows, row => this.x(row.time) >> 3).values()) {

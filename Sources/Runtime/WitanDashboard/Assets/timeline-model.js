@@ -36,7 +36,7 @@ const phrases = {
   VIEW_ENTERED: (row, name) => `enters view ${row.value}, led by ${name(row.subject)}`,
   VIEW_AWAITED: row => `waits for view ${row.value}`,
   LEADER_SUSPECTED: (row, name) => `suspects the leader ${name(row.subject)}: ${row.words}`,
-  FAULT_PROVED: (row, name) => `${isNaN(row.actor) ? 'An audit ' : ''}proves that ${name(row.subject)} ${row.words}`,
+  EVIDENCE_FOUND: (row, name) => `${isNaN(row.actor) ? 'An audit ' : ''}has evidence that ${name(row.subject)} ${row.words}`,
   MISBEHAVED: row => row.words == 'is corrupted' ? 'turns Byzantine' : `is Byzantine, and ${row.words}`,
   TRANSFER_STARTED: row => `fetches the state after block ${row.block}`,
   STATE_INSTALLED: row => `installs the state after block ${row.block}`,
@@ -57,7 +57,7 @@ const phrases = {
   VIOLATION: row => row.words,
 }
 
-const troubles = new Set(['FAULT_PLANNED', 'MACHINE_DIED', 'MACHINE_PAUSED', 'LEADER_SUSPECTED', 'MISBEHAVED', 'FAULT_PROVED', 'STATE_DIVERGED', 'PROPOSAL_REFUSED', 'VIEW_ENTERED', 'TRANSFER_STARTED'])
+const troubles = new Set(['FAULT_PLANNED', 'MACHINE_DIED', 'MACHINE_PAUSED', 'LEADER_SUSPECTED', 'MISBEHAVED', 'EVIDENCE_FOUND', 'STATE_DIVERGED', 'PROPOSAL_REFUSED', 'VIEW_ENTERED', 'TRANSFER_STARTED'])
 
 export class History {
   waits = []
@@ -108,7 +108,7 @@ export class History {
     const [first, last, key] = this.isLive ? ['PROPOSAL_ACCEPTED', 'DECIDED', row.block] : ['REQUEST_SENT', 'ASKING_ENDED', row.actor]
     if (row.kind == first && !row.words && !this.#open.get(key)) this.#span(key, row, this.waits, { kind: 'WAIT', words: 'Still no result after' })
     if (row.kind == last) Object.assign(this.#span(key, row) ?? {}, { block: row.block, words: this.isLive ? `Block ${row.block} takes` : 'A request waits' })
-    if (row.kind == 'FAULT_PROVED') this.lanes.get(row.subject)?.marks.push(row)
+    if (row.kind == 'EVIDENCE_FOUND') this.lanes.get(row.subject)?.marks.push(row)
     if (lane) this.#addTo(lane, row)
   }
 
@@ -150,7 +150,7 @@ export class History {
     const latest = rows => rows[after(rows, time) - 1]
     const spans = lane.spans.filter(span => span.time <= time && (time < span.until || span.until == this.end))
     const marks = new Set(between(lane.marks, 0, time).map(row => row.kind))
-    const words = spans.map(span => span.label).concat(marks.has('FAULT_PROVED') ? 'convicted' : marks.has('MISBEHAVED') || time >= lane.faultySince ? 'Byzantine' : [])
+    const words = spans.map(span => span.label).concat(marks.has('EVIDENCE_FOUND') ? 'convicted' : marks.has('MISBEHAVED') || time >= lane.faultySince ? 'Byzantine' : [])
     return { words: words.join(', ') || 'follows', view: latest(lane.views)?.value, block: latest(this.isLive ? lane.blocks : lane.heights), waiting: latest(lane.pools)?.value ?? 0 }
   }
 
@@ -166,7 +166,7 @@ export class History {
     const lasting = this.faults.concat([...this.lanes.values()].flatMap(lane => lane.spans.filter(span => span.type == 'down')))
     const inside = between(this.rows, from, to)
     const rows = lasting.filter(span => span.time < from && span.until > from).map(span => span.row).concat(inside.filter(row => troubles.has(row.kind) && (row.kind != 'VIEW_ENTERED' || row.value > 0)))
-    const topic = row => row.kind + ({ VIEW_ENTERED: row.value, LEADER_SUSPECTED: row.view, FAULT_PROVED: row.subject, MISBEHAVED: row.actor + row.words }[row.kind] ?? row.time + this.describe(row))
+    const topic = row => row.kind + ({ VIEW_ENTERED: row.value, LEADER_SUSPECTED: row.view, EVIDENCE_FOUND: row.subject, MISBEHAVED: row.actor + row.words }[row.kind] ?? row.time + this.describe(row))
     return rows.length ? [...Map.groupBy(rows, topic).values()].map(group => group[0]) : inside.filter(row => row.kind == 'MESSAGE_LOST')
   }
 

@@ -99,7 +99,7 @@ export default async function (root) {
   const members = table('Validators', ['name', 'standing', 'voting power', 'address'], [], plain)
   const quiet = h('p.soft')
   const rewards = table('Rewards', ['validator', 'stake', 'earned', 'slashed', 'accuracy'], [], { ...plain, none: "This network's application pays no rewards to its members." })
-  const evidence = table('Evidence', ['validator', 'fault', 'proof'], [], { none: 'No member has been proven faulty.' })
+  const evidence = table('Evidence', ['validator', 'fault', 'evidence'], [], { none: 'No member has been proven faulty.' })
   const blocks = table('Latest blocks', ['block', 'proposer', 'requests', 'signed by', 'digest'], [], { ...plain, none: 'No block since this node started.' })
   const mempool = table('Oldest waiting requests', ['digest', 'client', 'operations', 'bytes'], [], { ...plain, none: 'The mempool is empty.' })
   evidence.classList.add('prose')
@@ -153,7 +153,7 @@ export default async function (root) {
     for (const part of [lanes, members, rewards, evidence, mempool, blocks]) part.hidden = !details
     proved.hidden = !details || status.application != 'ledger'
     if (!details) return
-    const [validators, headers, waiting, events, proofs, ledger, proofBlocks] = details
+    const [validators, headers, waiting, events, offences, ledger, proofBlocks] = details
     lanes.add(events, status.follows ? [{ replica: status.replica, standing: 'voting' }] : health.members, status, wasSilent)
     const power = validators.reduce((sum, validator) => sum + validator.power, 0)
     members.update(validators.map(({ replica, name, address, power: own }) => [
@@ -162,8 +162,8 @@ export default async function (root) {
       share(own / power), digest(address)]))
     blocks.update(headers.map(block => [block.height, name(block.proposer), block.transactions, block.signers.map(name).join(' '), digest(block.digest)]))
     mempool.update(waiting.transactions.map(request => [digest(request.digest), digest(request.client), request.operations, request.bytes]))
-    if (!proofs) return
-    evidence.update(proofs.map(proof => [name(proof.replica), proof.fault, digest(proof.proof)]))
+    if (!offences) return
+    evidence.update(offences.map(offence => [name(offence.replica), offence.fault, digest(offence.evidence)]))
     if (proofBlocks) proved.show(proofBlocks)
     rewards.update(ledger?.validators.map(validator =>
       [name(validator.replica), tokens(validator.stake), tokens(validator.earned), tokens(validator.slashed), share(validator.accuracy)]) ?? [])

@@ -71,7 +71,7 @@ extension Monitor {
   }
 
   private func writeFaults(to metrics: inout MetricsText) {
-    metrics.counter("witan_incidents_total", "Faults that were proved.") {
+    metrics.counter("witan_incidents_total", "Faults for which there is evidence.") {
       $0.sample(incidents.total)
     }
     metrics.counter(

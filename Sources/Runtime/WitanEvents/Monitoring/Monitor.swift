@@ -1,7 +1,7 @@
 import Witan
 
 /// Live metrics of a PBFT cluster: latency and participants of each decision, failed views,
-/// mempools, the accuracy and earnings of validators, and proved faults.
+/// mempools, the accuracy and earnings of validators, and offences.
 ///
 /// ```swift
 /// var monitor = Monitor()
@@ -10,12 +10,12 @@ import Witan
 /// ```
 ///
 /// Memory is bounded: histories forget their oldest elements. Reports of replicas that are known
-/// to be Byzantine are ignored, unless they carry a proof.
+/// to be Byzantine are ignored, unless they carry evidence.
 package struct Monitor: Sendable {
   /// The kinds of events that a monitor needs.
   package static let sources: EventKinds = [
     .machinePresent, .machineStarted, .machineResumed, .machineDied, .machinePaused,
-    .mempoolChanged, .faultProved, .verdictGiven, .rewardPaid, .slashed,
+    .mempoolChanged, .evidenceFound, .verdictGiven, .rewardPaid, .slashed,
     .epochEntered, .proposalAccepted, .decided, .executed, .claimsProved,
     .leaderSuspected, .messageRefused, .simulationEnd, .misbehaved,
   ]
@@ -26,7 +26,7 @@ package struct Monitor: Sendable {
   package private(set) var rounds: History<Round>
   /// The number of views that ended with a view change.
   package private(set) var failures: UInt64 = 0
-  /// Proved faults, one of each kind and culprit.
+  /// Offences with evidence, one of each kind and culprit.
   package private(set) var incidents: History<Incident>
   /// Validators whose accuracy fell below the floor.
   package private(set) var alerts: History<Alert>
@@ -96,8 +96,9 @@ package struct Monitor: Sendable {
     case .machineDied, .machinePaused: machines[node] = false
     case .mempoolChanged(let requests, let permille):
       mempools[node] = Mempool(requests: requests, permille: permille)
-    case .faultProved(let conviction, let proof):
-      add(Incident(time: event.time, witness: node, conviction: conviction, proof: proof ?? []))
+    case .evidenceFound(let conviction, let evidence):
+      add(
+        Incident(time: event.time, witness: node, conviction: conviction, evidence: evidence ?? []))
     case .rewardPaid(let block, let validator, let units):
       guard isFirst(node, toReport: block) else { return }
       earnings[validator, default: Earnings()].earned &+= units
@@ -145,7 +146,8 @@ package struct Monitor: Sendable {
       guard !givenUp.contains(where: { $0 == view }) else { return }
       givenUp.append(view)
       failures += 1
-    case .messageRefused(_, let signer, let reason) where signer != .noNode && reason.provesFault:
+    case .messageRefused(_, let signer, let reason)
+    where signer != .noNode && reason.impliesFaultySender:
       refusals[signer.replica, default: 0] += 1
     default: break
     }

@@ -51,20 +51,20 @@ extension Monitor {
     package let permille: UInt64
   }
 
-  /// A proved fault.
+  /// An offence with its evidence.
   package struct Incident: Hashable, Sendable {
     package let time: Micros
-    /// The first replica that had the proof.
+    /// The first replica that had the evidence.
     package let witness: NodeID
     package let conviction: Conviction
     package var culprit: ReplicaID { conviction.culprit }
-    package var fault: ProvedFault { conviction.fault }
-    /// The encoded proof, an `Evidence` unless the fault is a false vote; empty if it was too long
-    /// to record.
-    package let proof: [UInt8]
+    package var fault: EvidenceKind { conviction.fault }
+    /// The encoded evidence, an `Evidence` unless the fault is a false vote; empty if it was too
+    /// long to record.
+    package let evidence: [UInt8]
 
     /// A description of the fault that follows the culprit's name.
-    package var deed: String { (try? Evidence(decoding: proof))?.words ?? conviction.words }
+    package var deed: String { (try? Evidence(decoding: evidence))?.words ?? conviction.words }
   }
 
   /// The share of correct verdicts in a sliding window.

@@ -129,7 +129,7 @@ extension StatementKind: Codable, EventField {
   private static let byName = Dictionary(uniqueKeysWithValues: allCases.map { ($0.name, $0) })
 }
 
-extension ProvedFault: EventField {
+extension EvidenceKind: EventField {
   var field: JSON { .string(conflict.map { "conflicting \($0.name)" } ?? "\(self)") }
 
   init?(field: JSON) {

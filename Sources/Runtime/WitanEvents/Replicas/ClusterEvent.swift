@@ -63,8 +63,8 @@ public enum ClusterEvent: Hashable, Sendable, Codable {
   // MARK: Faults and rewards
 
   case misbehaved(act: ByzantineAct)
-  /// Only the first event for each culprit and fault has the encoded proof.
-  case faultProved(Conviction, proof: [UInt8]?)
+  /// Only the first event for each culprit and fault has the encoded evidence.
+  case evidenceFound(Conviction, evidence: [UInt8]?)
   case verdictGiven(
     sequence: SequenceNumber, validator: ReplicaID, claim: ShortDigest, isRight: Bool)
   case rewardPaid(sequence: SequenceNumber, validator: ReplicaID, units: UInt64)
@@ -141,7 +141,7 @@ extension ClusterEvent {
     case .stateRestored(let block, _): (.stateRestored, block, .noNode)
     case .stateDiverged(let block, _, _): (.stateDiverged, block, .noNode)
     case .misbehaved: (.misbehaved, nil, .noNode)
-    case .faultProved(let fault, _): (.faultProved, fault.sequence, NodeID(fault.culprit))
+    case .evidenceFound(let fault, _): (.evidenceFound, fault.sequence, NodeID(fault.culprit))
     case .verdictGiven(let block, let validator, _, _): (.verdictGiven, block, NodeID(validator))
     case .rewardPaid(let block, let validator, _): (.rewardPaid, block, NodeID(validator))
     case .slashed(let block, let validator, _, _): (.slashed, block, NodeID(validator))
@@ -197,15 +197,16 @@ extension MessageSummary {
   init(_ statement: Statement) {
     self.init(
       kind: statement.kind, view: statement.view,
-      sequence: statement.sequence == 0 || statement.kind == .proved ? nil : statement.sequence,
+      sequence: statement.sequence == 0 || statement.kind == .endorsement
+        ? nil : statement.sequence,
       digest: statement.digest.shortened)
   }
 }
 
-/// A proved fault, with the place and digest of one of the statements that prove it.
+/// An offence, with the place and digest of one of the statements that show it.
 public struct Conviction: Hashable, Sendable, Codable {
   public let culprit: ReplicaID
-  public let fault: ProvedFault
+  public let fault: EvidenceKind
   public let view: View
   public let sequence: SequenceNumber?
   public let digest: ShortDigest

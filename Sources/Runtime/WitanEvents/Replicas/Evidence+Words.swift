@@ -44,7 +44,7 @@ extension ClusterEvent {
       message.kind?.name ?? "request"
     case .messageRefused(_, _, let reason): reason.words
     case .leaderSuspected(_, _, _, let text), .faultPlanned(_, _, _, let text): text.onOneLine
-    case .faultProved(let conviction, _): conviction.words
+    case .evidenceFound(let conviction, _): conviction.words
     case .machineDied(let cause): cause.words
     case .askingEnded(let outcome, _): outcome.words
     case .misbehaved(let act): act.words

@@ -43,7 +43,7 @@ public enum RefusalReason: String, Sendable, Codable, CaseIterable {
       case .badSignature: .badSignature
       case .badClientSignature: .badClientSignature
       case .notLeader: .notLeader
-      case .badCertificate where !rejection.provesFault: .unknownCertificate
+      case .badCertificate where !rejection.impliesFaultySender: .unknownCertificate
       case .badCertificate: .badCertificate
       case .contradictory: .contradictory
       case .improper: .improper
@@ -70,7 +70,7 @@ public enum RefusalReason: String, Sendable, Codable, CaseIterable {
   }
 
   /// Whether only a faulty signer can send such a message.
-  public var provesFault: Bool {
+  public var impliesFaultySender: Bool {
     switch self {
     case .badCertificate, .contradictory, .improper, .overLimit, .badNewView, .equivocation,
       .badClientSignature, .notLeader, .unlinkedBlock, .timestampWentBack,
@@ -81,5 +81,5 @@ public enum RefusalReason: String, Sendable, Codable, CaseIterable {
   }
 
   /// Whether the refusal points to a problem. Most refusals are of late or duplicate messages.
-  public var isNotable: Bool { provesFault || self == .malformed || self == .badSignature }
+  public var isNotable: Bool { impliesFaultySender || self == .malformed || self == .badSignature }
 }

@@ -9,8 +9,8 @@ import Witan
 /// A node has a recorder for itself, a simulation has one for all machines. Set ``now``, record in
 /// order, and remove the events regularly.
 public struct ReplicaRecorder: Sendable {
-  /// Longer proofs of faults aren't recorded.
-  public static let proofLimit = 1 << 16
+  /// Longer evidence isn't recorded.
+  public static let evidenceLimit = 1 << 16
 
   /// The time of the events to record.
   public var now: Micros = 0
@@ -20,8 +20,8 @@ public struct ReplicaRecorder: Sendable {
   private var nextEpoch: Epoch = 0
   /// The last recorded gauges of each replica.
   private var gauges: [NodeID: ReplicaGauges] = [:]
-  /// The faults of each culprit whose proof is recorded: one proof is enough.
-  private var charges: [ReplicaID: Set<ProvedFault>] = [:]
+  /// The faults of each culprit whose evidence is recorded: one piece is enough.
+  private var charges: [ReplicaID: Set<EvidenceKind>] = [:]
 
   public init() {}
 
@@ -97,9 +97,9 @@ public struct ReplicaRecorder: Sendable {
   public mutating func record(_ report: Report, by actor: NodeID) {
     switch report {
     case .enteredEpoch(let epoch, let members): entered(epoch, members, by: actor)
-    case .evidence(let proof): proved(proof, by: actor)
+    case .evidence(let evidence): recordEvidence(evidence, by: actor)
     case .falseEndorsement(let evidence):
-      proved(.falseEndorsement, evidence.statement, proof: evidence.encoded, by: actor)
+      recordEvidence(.falseEndorsement, evidence.statement, evidence: evidence.encoded, by: actor)
     default: if let event = report.event { record(event: event, by: actor) }
     }
   }
@@ -120,19 +120,22 @@ public struct ReplicaRecorder: Sendable {
 
   // MARK: Faults
 
-  private mutating func proved(_ proof: Evidence, by actor: NodeID) {
-    switch proof {
+  private mutating func recordEvidence(_ evidence: Evidence, by actor: NodeID) {
+    switch evidence {
     case .conflict(let signed, _):
-      proved(.conflicting(signed.statement.kind), signed, proof: proof.encoded, by: actor)
-    case .omission(let commit, _): proved(.omission, commit, proof: proof.encoded, by: actor)
-    case .overstay(let vote, _, _): proved(.overstay, vote, proof: proof.encoded, by: actor)
+      recordEvidence(
+        .conflicting(signed.statement.kind), signed, evidence: evidence.encoded, by: actor)
+    case .omission(let commit, _):
+      recordEvidence(.omission, commit, evidence: evidence.encoded, by: actor)
+    case .overstay(let vote, _, _):
+      recordEvidence(.overstay, vote, evidence: evidence.encoded, by: actor)
     }
   }
 
-  /// Records a fault with one of the statements that prove it. The proof in its encoded form is
+  /// Records a fault with one of the statements that show it. The evidence in its encoded form is
   /// recorded once for each culprit and fault.
-  public mutating func proved(
-    _ fault: ProvedFault, _ signed: SignedStatement, proof: @autoclosure () -> [UInt8],
+  public mutating func recordEvidence(
+    _ fault: EvidenceKind, _ signed: SignedStatement, evidence: @autoclosure () -> [UInt8],
     by actor: NodeID
   ) {
     let place = MessageSummary(signed.statement)
@@ -141,9 +144,9 @@ public struct ReplicaRecorder: Sendable {
       culprit: culprit, fault: fault, view: place.view, sequence: place.sequence,
       digest: place.digest)
     let isFirst = charges[culprit, default: []].insert(fault).inserted
-    let proof = isFirst ? proof() : []
-    let isKept = (1...Self.proofLimit).contains(proof.count)
-    record(event: .faultProved(conviction, proof: isKept ? proof : nil), by: actor)
+    let evidence = isFirst ? evidence() : []
+    let isKept = (1...Self.evidenceLimit).contains(evidence.count)
+    record(event: .evidenceFound(conviction, evidence: isKept ? evidence : nil), by: actor)
   }
 }
 

@@ -38,8 +38,8 @@ extension Suspicion {
   }
 }
 
-/// What a replica is proved to have done.
-public enum ProvedFault: Hashable, Sendable, Codable {
+/// What a replica has done, as evidence shows.
+public enum EvidenceKind: Hashable, Sendable, Codable {
   /// Signed two conflicting statements of a kind.
   case conflicting(StatementKind)
   /// Omitted a prepared certificate from its view-change message.

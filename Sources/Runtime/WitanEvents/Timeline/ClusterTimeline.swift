@@ -58,7 +58,8 @@ package struct ClusterTimeline: EventView {
   private static let tiers: [EventKind: Int] = [
     .machineStarted: 0, .machineDied: 0, .machinePaused: 0, .machineResumed: 0, .machineParted: 0,
     .faultPlanned: 0, .epochEntered: 0, .viewEntered: 0, .viewAwaited: 0, .leaderSuspected: 0,
-    .faultProved: 0, .transferStarted: 0, .stateInstalled: 0, .stateRestored: 0, .stateDiverged: 0,
+    .evidenceFound: 0, .transferStarted: 0, .stateInstalled: 0, .stateRestored: 0,
+    .stateDiverged: 0,
     .proposalRefused: 0, .decided: 1, .requestSent: 1, .askingEnded: 1, .checkpointStable: 1,
     .misbehaved: 2, .messageSent: 2, .messageReceived: 2, .messageLost: 2, .messageRefused: 2,
     .requestReceived: 2, .timerFired: 2, .proposalAccepted: 2, .prepared: 2, .executed: 2,

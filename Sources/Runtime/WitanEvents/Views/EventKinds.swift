@@ -47,7 +47,7 @@ extension EventKinds {
   /// The stages of a cluster's block.
   public static let stagesOfBlock: EventKinds = [
     .proposalAccepted, .proposalRefused, .prepared, .decided, .executed, .claimsProved,
-    .faultProved,
+    .evidenceFound,
   ]
 
   private init(numbers: ClosedRange<UInt8>) { self.init(numbers.map(EventKind.init)) }

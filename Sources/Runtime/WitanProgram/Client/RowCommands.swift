@@ -1,7 +1,7 @@
 import Witan
 import WitanText
 
-/// `client read`, `list` and `prove`: the tables of any application.
+/// `client read`, `list` and `merkle-proof`: the tables of any application.
 struct RowCommands: Sendable {
   private struct Options: Sendable {
     var rows = RowSelection()
@@ -11,7 +11,7 @@ struct RowCommands: Sendable {
 
   let applications: [any NodeApplication.Type]
 
-  var all: [Command] { [read, list, prove] }
+  var all: [Command] { [read, list, merkleProof] }
 
   private var hasStore: Bool { applications[0].isPlainText }
 
@@ -52,7 +52,7 @@ struct RowCommands: Sendable {
   ) throws -> (list: RowList, block: SequenceNumber) {
     try options.wait {
       let outcome = try await client.perform(
-        .read(range, limit: limit, provedAfter: own.isCertified ? 0 : nil))
+        .read(range, limit: limit, certifiedAfter: own.isCertified ? 0 : nil))
       return (try outcome.value(or: Never.self), outcome.block)
     }
   }
@@ -119,16 +119,16 @@ struct RowCommands: Sendable {
     }
   }
 
-  private var prove: Command {
+  private var merkleProof: Command {
     .client(
-      "prove", "write a proof of a public row, of its absence, or of a range",
+      "merkle-proof", "write a Merkle proof of a public row, of its absence, or of a range",
       discussion: ["Anyone can check it with witan client verify and the genesis."] + discussion,
       options: Options(),
       parameters: Self.range + [.option("out", \.out, .file, "new file for the proof; required")],
       examples: [
-        Example("witan client --cluster net prove \(row) --out proof", "proves one row"),
+        Example("witan client --cluster net merkle-proof \(row) --out proof", "proves one row"),
         Example(
-          "witan client --cluster net prove\(table) --out proof",
+          "witan client --cluster net merkle-proof\(table) --out proof",
           "proves the first rows of the table"),
       ]
     ) { own, options, output in
@@ -137,7 +137,9 @@ struct RowCommands: Sendable {
       }
       let (client, application) = try connect(options)
       let (table, range) = try own.rows.resolve(in: application)
-      let proof = try options.wait { try await client.prove(range, limit: own.rows.count ?? .max) }
+      let proof = try options.wait {
+        try await client.merkleProof(of: range, limit: own.rows.count ?? .max)
+      }
       var verifier = try options.lightClient()
       let proved = try proof.read(range, with: &verifier)
       try TextFile.create(out)

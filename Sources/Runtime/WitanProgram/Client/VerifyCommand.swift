@@ -76,7 +76,7 @@ struct VerifyCommand: Sendable {
       var content: Content?
       var problem = "it is neither a proof nor a receipt"
       do {
-        if let proof = try? RowProof(decoding: bytes) {
+        if let proof = try? MerkleProof(decoding: bytes) {
           let facts = try Self.facts(of: proof, in: application, &client)
           content = Content(facts: [.verdict("valid", true)] + facts)
         } else if let receipt = try? Receipt(decoding: bytes) {
@@ -100,7 +100,7 @@ struct VerifyCommand: Sendable {
   }
 
   private static func facts(
-    of proof: RowProof, in application: any NodeApplication.Type, _ client: inout LightClient
+    of proof: MerkleProof, in application: any NodeApplication.Type, _ client: inout LightClient
   ) throws -> [Fact] {
     let range = try proof.subject.range
     let proved = try proof.read(range, with: &client)
@@ -215,7 +215,7 @@ extension Receipt {
 
 extension TableView {
   /// What a valid proof shows.
-  func facts(of proved: Proved<RowList>, in range: RowRange) -> [Fact] {
+  func facts(of proved: Certified<RowList>, in range: RowRange) -> [Fact] {
     let rows = rows(in: proved.content).map { ["key": $0.key, "value": $0.value] as JSON }
     let cursor = proved.content.nextPageCursor(in: range)
     let extent =

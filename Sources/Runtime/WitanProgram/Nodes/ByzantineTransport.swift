@@ -19,10 +19,10 @@ package enum NodeAdversary: String, CaseIterable, Sendable {
   /// evidence against it.
   case doubleVoting = "double-voter"
   /// It solves no claim, and says that it has proved each one.
-  case alwaysProved = "always-proved"
+  case alwaysEndorses = "always-endorses"
 
   func corrupt(_ configuration: inout NodeConfiguration) throws {
-    if self == .alwaysProved { configuration.solver = AgreeingSolver() }
+    if self == .alwaysEndorses { configuration.solver = AgreeingSolver() }
     configuration.transport = ByzantineTransport(
       try configuration.makeTransport(), self, configuration)
   }
@@ -65,7 +65,7 @@ final class ByzantineTransport: Transport {
     let honest = honest
     switch adversary {
     case .silent: break
-    case .alwaysProved: honest.send(frames)
+    case .alwaysEndorses: honest.send(frames)
     case .slow:
       Task {
         try await Task.sleep(for: .milliseconds(150))

@@ -128,9 +128,12 @@ final class Door<App: ReplicatedApplication>: AnyDoor {
       }
     case .list(let table, let range, let count):
       return try await read(for: user) { try await list(range, of: table, count: count, with: $0) }
-    case .prove(let range, let count):
+    case .merkleProof(let range, let count):
       return try await read(for: user) { client in
-        ["proof": .string(Hex.encode(try await client.prove(range, limit: count).encoded))]
+        [
+          "proof": .string(
+            Hex.encode(try await client.merkleProof(of: range, limit: count).encoded))
+        ]
       }
     case .getEvents(let cursor, let wait):
       return try await withClient(of: user, for: wait > .zero ? .poll : .read) { client in

@@ -9,7 +9,7 @@ package enum DoorOperation: Sendable {
   case ask(ClientCall)
   case read(TableLayout, RowRange)
   case list(TableLayout, RowRange, count: Int)
-  case prove(RowRange, count: Int)
+  case merkleProof(RowRange, count: Int)
   case getEvents(after: EventCursor?, wait: Duration)
 }
 
@@ -151,9 +151,10 @@ package struct DoorMethods<App: ReplicatedApplication>: Sendable {
       returns: ["rows": [row], "cursor": .optional(.text), "block": .count]
     ) { .list(try Self.table($0), try Self.range($0), count: $0.count("count")) }
     add(
-      "app_prove", "A proof of a page of public rows, which anyone can verify with the genesis.",
+      "app_merkleProof",
+      "A Merkle proof of a page of public rows, which anyone can verify with the genesis.",
       range, returns: ["proof": .encoded]
-    ) { .prove(try Self.range($0), count: $0.count("count")) }
+    ) { .merkleProof(try Self.range($0), count: $0.count("count")) }
   }
 
   private static func table(_ arguments: RPCMethod.Arguments) throws -> TableLayout {

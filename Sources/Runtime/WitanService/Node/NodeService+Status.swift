@@ -96,8 +96,8 @@ extension NodeService {
   private var getEvidence: RPCMethod {
     RPCMethod(
       "node_getEvidence",
-      "Proofs of faults: conflicting messages, and false claims that members said they had proved.",
-      returns: [["replica": .count, "fault": .text, "proof": .encoded]], cost: .high
+      "Evidence of faults: conflicting messages, and false claims that members said they had proved.",
+      returns: [["replica": .count, "fault": .text, "evidence": .encoded]], cost: .high
     ) { [self] _ in
       let (evidence, endorsements) = try inspect {
         ($0.replica.gatheredEvidence, $0.falseEndorsements)
@@ -106,7 +106,7 @@ extension NodeService {
         evidence.map { ($0.culprit, $0.words, $0.encoded) }
         + endorsements.map { ($0.culprit, $0.words, $0.encoded) }
       return .list(faults) { culprit, words, bytes in
-        ["replica": .count(culprit.rawValue), "fault": .string(words), "proof": .hex(bytes)]
+        ["replica": .count(culprit.rawValue), "fault": .string(words), "evidence": .hex(bytes)]
       }
     }
   }

@@ -137,7 +137,7 @@ package final class MemberConnections {
   }
 
   /// The key that the other side of a client's connection to a replica has proved.
-  package func provedKey(of replica: ReplicaID) -> PublicKey? {
+  package func authenticatedKey(of replica: ReplicaID) -> PublicKey? {
     open[Route(replica: replica, purpose: .client)]?.channel.peer
   }
 

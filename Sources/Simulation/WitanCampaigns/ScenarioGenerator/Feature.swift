@@ -86,8 +86,8 @@ package enum Feature: String, CaseIterable, Sendable {
   case mixed
   /// That application receives claims, and each replica checks them before it votes.
   case solvedClaims = "solved-claims"
-  /// Requests to the store that wait for the proofs of a quorum.
-  case provedRequests = "proved-requests"
+  /// Requests to the store that wait for the endorsements of a quorum.
+  case endorsedRequests = "endorsed-requests"
   /// Applications need time to validate requests and blocks.
   case slowVerdicts = "slow-verdicts"
   /// Requests expire soon, and all clients but one pause until their sessions are evicted.
@@ -166,7 +166,7 @@ package enum Feature: String, CaseIterable, Sendable {
     case .realSignatures: 0.02
     // Every replica checks each claim.
     case .solvedClaims: 0.02
-    case .provedRequests: 0.6
+    case .endorsedRequests: 0.6
     // Such runs last longer.
     case .shortMemory: 0.1
     // Most scenarios have a node's settings.
@@ -246,7 +246,7 @@ extension Scenario {
     case .mixed: return application == .mixed
     case .deposits: return application == .deposits
     case .solvedClaims: return solver != .none && !application.isStore
-    case .provedRequests: return solver != .none && application.isStore
+    case .endorsedRequests: return solver != .none && application.isStore
     case .slowVerdicts: return validationTime != nil
     case .shortMemory: return horizon < plain.horizon
     case .followers: return followers > 0

@@ -56,7 +56,7 @@ public enum Profile: String, CaseIterable, Sendable {
     case .consortium:
       switch feature {
       case .manyReplicas, .manyClients, .jitter, .loss, .death, .slowSyncs, .slowWork,
-        .provedRequests:
+        .endorsedRequests:
         1
       case .adversary: 0.7
       case .crash, .crashBetweenActions: 0.2

@@ -57,7 +57,7 @@ extension Scenario {
       draft.scenario.certificationDelay = .milliseconds(draw.pick([0, 50, 5]) ?? 0)
     }
     draft.drawOperations(&draw)
-    if draw.chance(profile.share(of: .provedRequests)), !draft.isCustom,
+    if draw.chance(profile.share(of: .endorsedRequests)), !draft.isCustom,
       draft.scenario.application.isStore
     {
       draft.scenario.solver = .simulated

@@ -46,7 +46,7 @@ extension ScenarioDraft {
   /// Has some of the adversaries attack claims.
   mutating func attackClaims(_ draw: inout Draw) {
     if draw.chance(0.5) { scenario.undecided = draw.pick([0.05, 0.25]) ?? 0 }
-    var roles = ["invalid-blocks", "wrong-verdicts", Adversaries.alwaysProved]
+    var roles = ["invalid-blocks", "wrong-verdicts", Adversaries.alwaysEndorses]
     if scenario.application.isStore {
       roles += [Adversaries.claimAmbush, Adversaries.endlessClaims]
     }

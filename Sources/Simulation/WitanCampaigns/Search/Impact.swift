@@ -137,7 +137,7 @@ package struct Impact: Checker {
   package mutating func observe(_ observation: Observation) {
     let node = observation.node
     switch observation.event {
-    case .called(let call, _) where call.provedAfter == nil:
+    case .called(let call, _) where call.certifiedAfter == nil:
       waitingSince[node] = observation.time
     case .finished:
       if executed.count <= blocks { finished = (finished.count + 1, observation.time) }

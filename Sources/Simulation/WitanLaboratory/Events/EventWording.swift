@@ -49,7 +49,7 @@ extension Event {
   package func style(in study: any Study) -> TextStyle? {
     switch kind {
     case .executed, .machineStarted, .machineResumed, .checkpointStable, .stateInstalled: .good
-    case .machineDied, .machinePaused, .faultProved, .proposalRefused, .stateDiverged,
+    case .machineDied, .machinePaused, .evidenceFound, .proposalRefused, .stateDiverged,
       .violationFound, .slashed:
       .bad
     case .messageLost, .messageRefused, .leaderSuspected, .faultPlanned: .doubtful
@@ -62,7 +62,7 @@ extension Event {
 extension ClusterEvent {
   /// The fields that a line doesn't show in its other columns: `prepare, view 0, digest 1f04c2a9`.
   fileprivate var particulars: String {
-    if case .faultProved(let conviction, _) = self { return conviction.words }
+    if case .evidenceFound(let conviction, _) = self { return conviction.words }
     return fields.compactMap { field in
       switch (field.key, field.value) {
       case ("sequence", _), ("scenario", _), ("signer", _), ("receiver", _), ("client", _): nil

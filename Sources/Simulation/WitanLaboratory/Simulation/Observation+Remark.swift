@@ -9,7 +9,7 @@ extension Observation {
       return message.remark
     case .executed(let execution): return .init(digest: execution.header.digest.hex)
     case .report(let report): return report.remark
-    case .denounced(let proof): return .init(detail: proof.words)
+    case .denounced(let evidence): return .init(detail: evidence.words)
     case .finished(let finished): return finished.result.words.map { .init(detail: $0) }
     case .planned(let index, _):
       guard scenario.faults.indices.contains(index) else { return nil }
@@ -32,7 +32,7 @@ extension Report {
     case .outdated(let lack): .init(detail: "\(lack)")
     case .failedMigration(let reason), .failedAlarm(let reason): .init(detail: reason)
     case .impossibleMembers(_, let reason): .init(detail: "\(reason)")
-    case .evidence(let proof): .init(detail: proof.words)
+    case .evidence(let evidence): .init(detail: evidence.words)
     case .falseEndorsement(let evidence): .init(detail: evidence.words)
     case .rejected(let rejection, _, _): .init(detail: "\(rejection)")
     case .refusedBlock(_, _, let reason): .init(detail: "\(reason)")
@@ -74,7 +74,7 @@ extension Message {
         case .chunk(let chunk): "\(chunk.pages.count) pages of the state"
         }
       case .request(let request): "number \(request.number), forwarded"
-      case .prepare, .commit, .checkpoint, .fetchBlock, .proved, .fetchViewChanges: ""
+      case .prepare, .commit, .checkpoint, .fetchBlock, .endorsement, .fetchViewChanges: ""
       }
     var digest = signed?.statement.digest.hex
     if case .request(let request) = self { digest = request.digest.hex }

@@ -18,7 +18,7 @@ extension RunReport {
     let text = actions.filter { $0.count > 0 }.map { "\(Human.count($0.count)) \($0.text)" }
     let convicted =
       culprit.convictedAt.map { "at \(Human.time($0))" }
-      ?? (run.proofs.contains { $0.culprit == culprit.name }
+      ?? (run.evidence.contains { $0.culprit == culprit.name }
         ? "after the run, by an audit of the journals" : "no")
     return [
       .text("faulty", run.cluster.label(of: culprit.machine), .strong),
@@ -55,7 +55,7 @@ extension RunReport {
   }
 
   /// Evidence against a replica.
-  struct Proof {
+  struct FoundEvidence {
     let culprit: ReplicaID
     let isFalseVote: Bool
     let words: String
@@ -64,20 +64,20 @@ extension RunReport {
     var json: JSON {
       [
         "culprit": .count(culprit.rawValue), "detail": .string(words),
-        "proof": .string(Hex.encode(bytes)),
+        "bytes": .string(Hex.encode(bytes)),
       ]
     }
   }
 
-  var evidence: [Proof] {
-    run.proofs.map {
-      Proof(culprit: $0.culprit, isFalseVote: false, words: $0.words, bytes: $0.encoded)
+  var evidence: [FoundEvidence] {
+    run.evidence.map {
+      FoundEvidence(culprit: $0.culprit, isFalseVote: false, words: $0.words, bytes: $0.encoded)
     }
       + run.oracle.accountability.falseVotes.map {
-        Proof(culprit: $0.culprit, isFalseVote: true, words: $0.words, bytes: $0.encoded)
+        FoundEvidence(culprit: $0.culprit, isFalseVote: true, words: $0.words, bytes: $0.encoded)
       }
       + run.oracle.accountability.falseEndorsements.map {
-        Proof(culprit: $0.culprit, isFalseVote: true, words: $0.words, bytes: $0.encoded)
+        FoundEvidence(culprit: $0.culprit, isFalseVote: true, words: $0.words, bytes: $0.encoded)
       }
   }
 
@@ -87,9 +87,11 @@ extension RunReport {
     guard !groups.isEmpty else { return }
     output.line()
     output.line(output.paint("Evidence:", .strong))
-    for (_, proofs) in groups {
-      let more = proofs.count > 1 ? " (\((proofs.count - 1).counted("similar proof")) omitted)" : ""
-      output.line("  \(output.paint("\(proofs[0].culprit)", .strong)) \(proofs[0].words)\(more)")
+    for (_, allEvidence) in groups {
+      let more =
+        allEvidence.count > 1 ? " (\((allEvidence.count - 1).counted("similar case")) omitted)" : ""
+      output.line(
+        "  \(output.paint("\(allEvidence[0].culprit)", .strong)) \(allEvidence[0].words)\(more)")
     }
   }
 }

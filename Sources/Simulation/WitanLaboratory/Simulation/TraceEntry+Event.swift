@@ -68,7 +68,7 @@ extension TraceEntry {
     case .status:
       view = message.view
       sequence = message.sequence ?? 0
-    case .proved: digest = message.digest.description
+    case .endorsement: digest = message.digest.description
     case .manifest, .evidence, .feed, .reply, .answer: break
     case nil:
       digest = message.digest.description
@@ -126,7 +126,7 @@ extension TraceEntry {
       return Self(event, "■", "enters epoch", "\(epoch) with \(members.counted("member"))", .strong)
     case .membersRefused:
       return Self(event, "!", "refuses", "new members\(remark.map { ": \($0)" } ?? "")", .doubtful)
-    case .faultProved(let conviction, _):
+    case .evidenceFound(let conviction, _):
       return Self(
         event, "!", "convicts", "\(conviction.culprit): \(remark ?? conviction.words)", .bad)
     case .proposalRefused(let sequence, _, let code):

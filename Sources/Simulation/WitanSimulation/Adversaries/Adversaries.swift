@@ -58,7 +58,7 @@ public enum Adversaries {
   package static let liar = "liar"
   package static let slowBlocks = "slow-blocks"
   package static let requestCopier = "request-copier"
-  package static let alwaysProved = "always-proved"
+  package static let alwaysEndorses = "always-endorses"
   package static let claimAmbush = "claim-ambush"
   package static let endlessClaims = "endless-claims"
 
@@ -136,7 +136,7 @@ public enum Adversaries {
     Behaviour(
       "wrong-verdicts", "Rejects valid blocks and votes for invalid ones.", WrongVerdicts()),
     Behaviour(
-      alwaysProved, "Says that it has proved every claim, also false ones.", AlwaysProved()),
+      alwaysEndorses, "Says that it has proved every claim, also false ones.", AlwaysEndorses()),
     Behaviour(
       liar, "Changes any field of any message, reply, answer or call, and signs the result.",
       tactic: .forge(.all)),

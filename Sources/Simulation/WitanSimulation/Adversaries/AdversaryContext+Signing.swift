@@ -16,7 +16,7 @@ extension AdversaryContext {
     case .prepare: sign(statement).map(Message.prepare)
     case .commit: sign(statement).map(Message.commit)
     case .checkpoint: sign(statement).map(Message.checkpoint)
-    case .proved: sign(statement).map(Message.proved)
+    case .endorsement: sign(statement).map(Message.endorsement)
     case .fetchBlock: sign(statement).map(Message.fetchBlock)
     case .prePrepare(let sealed): reseal(sealed).map(Message.prePrepare)
     case .compactPrePrepare(let sealed): reseal(sealed).map(Message.compactPrePrepare)
@@ -40,7 +40,7 @@ extension AdversaryContext {
   /// state, and signs the result. Returns nil for a message with a body.
   func restate(_ message: Message, about digest: Digest) -> Message? {
     switch message {
-    case .prepare, .commit, .checkpoint, .fetchBlock, .proved:
+    case .prepare, .commit, .checkpoint, .fetchBlock, .endorsement:
       restate(message) { $0.with(digest: digest) }
     default: nil
     }

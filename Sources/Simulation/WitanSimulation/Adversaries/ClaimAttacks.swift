@@ -92,20 +92,20 @@ struct ClaimAmbush: Adversary {
     let audience =
       context.draw.pick([.all, .one(context.leader), .one(nextLeader), Audience(some)]) ?? .all
     let delay = Micros(context.draw.choice(upTo: context.viewTimeout.rawValue / 4))
-    let limit = Micros(Statement.provedAtTolerance)
+    let limit = Micros(Statement.endorsementTolerance)
     let margin = delay + Micros(context.draw.choice(upTo: context.viewTimeout.rawValue / 4))
     let age = context.draw.pick([0, 0, limit - margin, limit / 2 - margin]) ?? 0
-    let statement = Statement.proved(
-      request.digest, in: context.epoch, at: Timestamp(Micros(context.timeOfDay) - age))
+    let statement = Statement.endorsement(
+      of: request.digest, in: context.epoch, at: Timestamp(Micros(context.timeOfDay) - age))
     for member in context.members.members {
       guard let signed = context.sign(statement, as: member.id) else { continue }
-      context.pass(.proved(signed), to: audience, after: delay)
+      context.pass(.endorsement(signed), to: audience, after: delay)
     }
   }
 
   mutating func send(_ message: Message, to audience: Audience, _ context: inout AdversaryContext) {
     switch message {
-    case .prepare, .commit, .proved, .request: break
+    case .prepare, .commit, .endorsement, .request: break
     default: context.pass(message, to: audience)
     }
   }
@@ -135,7 +135,7 @@ struct EndlessClaims: Adversary {
 }
 
 /// Says that it has proved the claims of each request, whatever its solver finds.
-struct AlwaysProved: Adversary {
+struct AlwaysEndorses: Adversary {
   mutating func answer(
     _ question: Question, honestly response: Response?, _ context: inout AdversaryContext
   ) -> Response? {

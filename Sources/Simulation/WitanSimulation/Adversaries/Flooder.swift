@@ -116,7 +116,7 @@ struct Flooder: Adversary {
     case .prepare: return vote(view: context.view.next).map(Message.prepare)
     case .commit: return vote(view: context.view.advanced(by: step)).map(Message.commit)
     case .checkpoint: return vote(view: 0).map(Message.checkpoint)
-    case .proved: return vote(view: 0).map(Message.proved)
+    case .endorsement: return vote(view: 0).map(Message.endorsement)
     case .fetchBlock: return vote(view: 0).map(Message.fetchBlock)
     case .evidence:
       let commit = Statement(.commit, epoch: context.epoch, sequence: sequence, digest: digest)

@@ -2,7 +2,7 @@ import Witan
 import WitanDraw
 
 /// An adversary that replays messages which its coalition sent or received. It also answers a
-/// certified read with the previous proof that its replica produced for the same rows.
+/// certified read with the previous Merkle proof that its replica produced for the same rows.
 ///
 /// If the scenario's requests expire soon, it also tries to get a request executed twice. As a
 /// client, it sends requests with the latest possible expiry, until one runs at the first sequence

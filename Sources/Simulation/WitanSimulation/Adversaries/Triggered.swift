@@ -148,7 +148,7 @@ extension Message {
     case .prePrepare, .prepare, .commit: (statement.view, statement.sequence)
     case .checkpoint, .decision, .block, .fetchBlock, .fetchRequests: (nil, statement.sequence)
     case .viewChange, .newView, .fetchViewChanges: (statement.view, nil)
-    case .status, .fetchState, .manifest, .chunk, .evidence, .proved, .feed, .reply, .answer:
+    case .status, .fetchState, .manifest, .chunk, .evidence, .endorsement, .feed, .reply, .answer:
       (nil, nil)
     }
   }

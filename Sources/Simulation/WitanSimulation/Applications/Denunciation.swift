@@ -1,11 +1,11 @@
 import Witan
 
-/// An application's proof that a replica voted for an invalid block.
+/// An application's evidence that a replica voted for an invalid block.
 public struct Denunciation: Sendable {
   public let vote: SignedStatement
   /// The header of the invalid block.
   public let header: BlockHeader
-  /// The proof, in the application's own format.
+  /// The evidence, in the application's own format.
   public let encoded: [UInt8]
 
   package init(of vote: SignedStatement, for header: BlockHeader, encoded: [UInt8]) {

@@ -15,8 +15,8 @@ package protocol Workload: Sendable {
   /// The operations of a write with which the final phase checks liveness. A repaired cluster must
   /// be able to execute them.
   func write(_ attempt: UInt8, by client: Int, in run: Run) -> [[UInt8]]
-  /// Rows for which a repaired cluster must be able to give the client a proof, in the final phase
-  /// of a run. Nil if the application has none.
+  /// Rows for which a repaired cluster must be able to give the client a Merkle proof, in the final
+  /// phase of a run. Nil if the application has none.
   func publicRows(of client: Int, in run: Run) -> RowRange?
 
   /// Whether the application is one of Witan's own. Campaigns generate shorter and smaller

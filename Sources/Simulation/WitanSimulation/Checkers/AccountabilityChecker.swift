@@ -35,11 +35,11 @@ package struct AccountabilityChecker: Checker {
   package mutating func observe(_ observation: Observation) {
     guard context.isCorrect(observation.node) else { return }
     switch observation.event {
-    case .report(.evidence(let proof)): check(proof, observation)
+    case .report(.evidence(let found)): check(found, observation)
     case .report(.falseEndorsement(let evidence)): check(evidence, observation)
-    case .denounced(let proof): check(proof, observation)
+    case .denounced(let found): check(found, observation)
     case .report(.rejected(let rejection, let kind, let sender?))
-    where rejection.provesFault && (!rejection.restsOnDecisions || isWithinFaultBound):
+    where rejection.impliesFaultySender && (!rejection.restsOnDecisions || isWithinFaultBound):
       complain(of: sender, "\(kind.map { "\($0)" } ?? "message"): \(rejection)", observation)
     case .report(.invalidChunk(let sender)): complain(of: sender, "piece of state", observation)
     default: break
@@ -70,14 +70,14 @@ package struct AccountabilityChecker: Checker {
     findings.add(.falseEvidence, at: observation, detail: "it \(verb) \(culprit), which is correct")
   }
 
-  private mutating func check(_ proof: Evidence, _ observation: Observation) {
-    guard !evidence.contains(proof) else { return }
-    evidence.append(proof)
-    let culprit = proof.culprit
+  private mutating func check(_ found: Evidence, _ observation: Observation) {
+    guard !evidence.contains(found) else { return }
+    evidence.append(found)
+    let culprit = found.culprit
     convict(culprit, "convicts", observation)
-    guard let verifier = verifier(for: proof.epoch) else { return }
+    guard let verifier = verifier(for: found.epoch) else { return }
     do throws(EvidenceError) {
-      try proof.verify(by: verifier)
+      try found.verify(by: verifier)
     } catch {
       findings.add(
         .falseEvidence, at: observation,
@@ -85,13 +85,13 @@ package struct AccountabilityChecker: Checker {
     }
   }
 
-  private mutating func check(_ proof: Denunciation, _ observation: Observation) {
-    let culprit = proof.culprit
+  private mutating func check(_ found: Denunciation, _ observation: Observation) {
+    let culprit = found.culprit
     let isKnown = falseVotes.contains {
-      $0.culprit == culprit && $0.header.digest == proof.header.digest
+      $0.culprit == culprit && $0.header.digest == found.header.digest
     }
     guard !isKnown, falseVotes.count < Self.memory else { return }
-    falseVotes.append(proof)
+    falseVotes.append(found)
     if context.isFaulty(culprit) || !context.mayVoteAgainstQuorum(culprit) {
       convict(culprit, "denounces", observation)
     }

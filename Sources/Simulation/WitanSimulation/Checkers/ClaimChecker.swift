@@ -13,7 +13,7 @@ import Witan
 /// says that a call will never run     no request with the call can run, even if it is sent again
 /// ```
 struct ClaimChecker: Checker {
-  private struct Proof: Hashable {
+  private struct Endorsement: Hashable {
     let request: Digest
     let epoch: Epoch
   }
@@ -23,7 +23,7 @@ struct ClaimChecker: Checker {
   private(set) var reached = Milestones()
   private var memberships: [Epoch: Membership]
   private var claims: [Digest: [ModelClaim]] = [:]
-  private var provers: [Proof: Set<ReplicaID>] = [:]
+  private var endorsers: [Endorsement: Set<ReplicaID>] = [:]
   private var calls: [CallName: [[UInt8]]] = [:]
   /// The last request that each client signed. It may still run unless it has expired, or its
   /// number has been used.
@@ -68,10 +68,11 @@ struct ClaimChecker: Checker {
     case .executed(let execution) where execution.sequence > frontier:
       frontier = execution.sequence
       for request in execution.requests { usedNumbers[request.client] = request.number }
-    case .sent(.proved(let proof), _) where proof.signer == context.names[machine]:
-      let digest = proof.statement.digest
-      provers[Proof(request: digest, epoch: proof.statement.epoch), default: []].insert(
-        proof.signer)
+    case .sent(.endorsement(let endorsement), _) where endorsement.signer == context.names[machine]:
+      let digest = endorsement.statement.digest
+      endorsers[Endorsement(request: digest, epoch: endorsement.statement.epoch), default: []]
+        .insert(
+          endorsement.signer)
       reached.insert(.claimProved)
       if !proves(claims[digest] ?? [], machine) {
         return "it vouches for a claim that it hasn't proved"
@@ -101,9 +102,10 @@ struct ClaimChecker: Checker {
     let isProved = proves(claims, machine)
     if isProved, header.proposer != own { return nil }
     if !isProved { reached.insert(.claimEndorsed) }
-    // Count the correct members that have announced a proof, and all faulty ones. Also count this
-    // machine if its solver proves the claims: its announcement may still wait for a journal write.
-    let correct = provers[Proof(request: request.digest, epoch: header.epoch)] ?? []
+    // Count the correct members that have announced an endorsement, and all faulty ones. Also count
+    // this machine if its solver proves the claims: its announcement may still wait for a journal
+    // write.
+    let correct = endorsers[Endorsement(request: request.digest, epoch: header.epoch)] ?? []
     let all = context.names.filter {
       correct.contains($0) || context.isFaulty($0) || $0 == own && isProved
     }

@@ -8,7 +8,7 @@ import Witan
 /// the client                           needs equal statements of
 /// -----------------------------------  ------------------------------------------------
 /// returns the result of a request      a quorum
-/// returns a read                       a quorum, or one with a proof
+/// returns a read                       a quorum, or one with a Merkle proof
 /// reports "declined" or "forbidden"    a quorum
 /// reports "superseded"                 f + 1, that the number has run
 /// signs a number again                 f + 1, that the first request has expired
@@ -81,9 +81,9 @@ package struct CompletionChecker: Checker {
   private mutating func observe(_ event: Observation.Event, machine: Int) -> String? {
     switch event {
     case .report(.enteredEpoch(let epoch, let members)): memberships[epoch] = members
-    case .report(.stable(let proof)) where proof.endsEpoch:
-      ends[proof.epoch] = proof.sequence
-      return problem(atEndOf: proof.epoch)
+    case .report(.stable(let certificate)) where certificate.endsEpoch:
+      ends[certificate.epoch] = certificate.sequence
+      return problem(atEndOf: certificate.epoch)
     case .unfit(.journalDamaged): replied[machine] = 0
     case .replied(let reply):
       if case .result = reply.body.outcome {

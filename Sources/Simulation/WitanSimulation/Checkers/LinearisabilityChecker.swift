@@ -5,7 +5,7 @@ import Witan
 ///
 /// ``StateChecker`` already compares each result with the block that the result names. So it is
 /// enough to check here that each call takes effect after all calls that had ended when it began.
-/// Reads with a proof are exempt, because they may return an older state.
+/// Reads with a Merkle proof are exempt, because they may return an older state.
 package struct LinearisabilityChecker: Checker {
   package var context: CheckerContext
   package private(set) var findings = Findings()
@@ -19,7 +19,7 @@ package struct LinearisabilityChecker: Checker {
 
   package mutating func observe(_ observation: Observation) {
     switch observation.event {
-    case .called(let call, let tag) where call.provedAfter == nil && call != .governance:
+    case .called(let call, let tag) where call.certifiedAfter == nil && call != .governance:
       earliest[CallName(client: observation.node, tag: tag)] = call.isRead ? latest : latest.next
     case .finished(let finished):
       let name = CallName(client: observation.node, tag: finished.tag)

@@ -131,7 +131,7 @@ package struct Clients: RandomAccessCollection, Sendable {
   }
 
   mutating func receive(
-    _ position: UInt32, at client: Int, provedKey: PublicKey?, on fabric: inout Fabric
+    _ position: UInt32, at client: Int, authenticatedKey: PublicKey?, on fabric: inout Fabric
   ) {
     let content = fabric.packets.content(at: position)
     let sender = fabric.packets[position].sender
@@ -141,7 +141,7 @@ package struct Clients: RandomAccessCollection, Sendable {
     case .reply(let reply):
       fabric.emit(.messages, node, .gotReply(reply, from: sender))
       forgeReceipts(with: reply, of: client, on: &fabric)
-      handle(.reply(reply, provedKey: provedKey), at: client, on: &fabric)
+      handle(.reply(reply, authenticatedKey: authenticatedKey), at: client, on: &fabric)
     case .answer(let answer):
       fabric.emit(.messages, node, .gotAnswer(answer, from: sender))
       handle(.answer(answer), at: client, on: &fabric)

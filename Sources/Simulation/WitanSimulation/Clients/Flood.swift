@@ -24,8 +24,8 @@ public enum Flood: String, CaseIterable, Hashable, Sendable {
   case forgeries
   /// Queries that read, from the latest state, as many scattered rows as one query may name.
   case rows
-  /// Reads of a long range, with its proof.
-  case provedRanges = "proved-ranges"
+  /// Reads of a long range, with its Merkle proof.
+  case certifiedRanges = "certified-ranges"
   /// Reads of all events from the first one on.
   case events
   /// Queries of maximum size whose content is meaningless.
@@ -69,7 +69,8 @@ public enum Flood: String, CaseIterable, Hashable, Sendable {
     case .smallWrites, .largeWrites, .scatteredWrites, .readsInRequests, .newClaims, .knownClaims,
       .repetitions:
       true
-    case .forgeries, .rows, .provedRanges, .events, .longQueries, .combiningMarks, .garbage: false
+    case .forgeries, .rows, .certifiedRanges, .events, .longQueries, .combiningMarks, .garbage:
+      false
     }
   }
 
@@ -114,7 +115,7 @@ public enum Flood: String, CaseIterable, Hashable, Sendable {
         KeyValueStore.values[Self.scatteredKey(number << 12 | $0)].operation
       }
       return query(.fast, Reading.question(for: rows))
-    case .provedRanges:
+    case .certifiedRanges:
       let first = KeyValueStore.values[Self.scatteredKey(number)].range.start
       let range = RowRange(start: first, end: KeyValueStore.values[Self.largeKey(0)].range.start)
       return query(.certified(since: 0), Reading.rows(range: range, limit: .max).question)

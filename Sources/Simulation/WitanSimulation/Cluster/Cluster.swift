@@ -377,11 +377,11 @@ package struct Cluster: Sendable {
       return environment.fabric.drop(packet, at: node)
     }
     guard node < machines.count else {
-      let key = ConnectionKeys.provedKey(
+      let key = ConnectionKeys.authenticatedKey(
         for: environment.fabric.packets.content(at: packet),
         from: environment.fabric.packets[packet].sender, among: machines)
       return clients.receive(
-        packet, at: node - machines.count, provedKey: key, on: &environment.fabric)
+        packet, at: node - machines.count, authenticatedKey: key, on: &environment.fabric)
     }
     guard !machines[node].postpones(event) else { return }
     guard machines[node].isUp, hasConnection(for: packet, to: node) else {

@@ -129,8 +129,8 @@ package struct ClusterRecorder: Sendable {
         by: actor)
     case .restored(let sequence, let root):
       replicas.record(event: .stateRestored(sequence: sequence, root: root.shortened), by: actor)
-    case .denounced(let proof):
-      replicas.proved(.falseVote, proof.vote, proof: proof.encoded, by: actor)
+    case .denounced(let evidence):
+      replicas.recordEvidence(.falseVote, evidence.vote, evidence: evidence.encoded, by: actor)
     case .accounted(let events): replicas.events += events
     case .started, .died, .unfit, .paused, .resumed, .planned, .parted:
       recordMachine(observation.event, actor)
@@ -179,8 +179,8 @@ package struct ClusterRecorder: Sendable {
           number: request.number, operations: request.operations.count,
           isUnawaited: clients[request.client] != actor), by: actor)
     case .called(let call, _) where call.isRead:
-      let kind: ReadKind = call.provedAfter == nil ? .fast : .certified
-      replicas.record(event: .readAsked(read: kind, since: call.provedAfter ?? 0), by: actor)
+      let kind: ReadKind = call.certifiedAfter == nil ? .fast : .certified
+      replicas.record(event: .readAsked(read: kind, since: call.certifiedAfter ?? 0), by: actor)
     case .finished(let finished):
       let (outcome, sequence) = AskingOutcome.code(of: finished.result)
       replicas.record(event: .askingEnded(outcome: outcome, sequence: sequence), by: actor)

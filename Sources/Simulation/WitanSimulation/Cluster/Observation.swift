@@ -25,7 +25,7 @@ public struct Observation: Sendable {
     indirect case installed(CheckpointSummary)
     /// A replica's report.
     case report(Report)
-    /// A machine has proof that a replica voted for a block with false claims.
+    /// A machine has evidence that a replica voted for a block with false claims.
     indirect case denounced(Denunciation)
     /// A machine started; `life` counts its restarts.
     case started(life: UInt32)

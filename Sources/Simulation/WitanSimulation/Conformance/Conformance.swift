@@ -132,12 +132,13 @@ package struct Conformance: Sendable {
         allows(.anchor, n, view, earlier)
       }
       demand(.lock, n, view, block)
-    case .decided(let proof): count(.decide, proof.statement, proof.commits, by: n)
+    case .decided(let certificate):
+      count(.decide, certificate.statement, certificate.commits, by: n)
     case .block(let block): _ = model.facts.number(block.header)
     case .checkpoint(let own):
       _ = model.facts.number(own.summary)
       if let members = own.nextMembers { model.facts.memberships[members.digest] = members }
-    case .stable(let proof): certify(proof, by: n, isVerified: true)
+    case .stable(let certificate): certify(certificate, by: n, isVerified: true)
     case .epoch(let change): certify(change.certificate, by: n)
     case .leftView(let change):
       _ = model.facts.number(change)
@@ -211,9 +212,10 @@ package struct Conformance: Sendable {
 
   private mutating func count(_ lock: Lock, by n: Int?) {
     switch lock {
-    case .prepared(let proof):
-      count(.countPrepares, proof.statement(.prepare), proof.prepares, by: n)
-    case .committed(let proof, _): count(.decide, proof.statement, proof.commits, by: n)
+    case .prepared(let certificate):
+      count(.countPrepares, certificate.statement(.prepare), certificate.prepares, by: n)
+    case .committed(let certificate, _):
+      count(.decide, certificate.statement, certificate.commits, by: n)
     }
   }
 
@@ -252,14 +254,14 @@ package struct Conformance: Sendable {
   /// if the model knows that checkpoint already, its signatures are checked only if `isVerified` is
   /// set.
   private mutating func certify(
-    _ proof: CheckpointCertificate, by n: Int?, isVerified: Bool = false
+    _ certificate: CheckpointCertificate, by n: Int?, isVerified: Bool = false
   ) {
-    let summary = proof.summary
+    let summary = certificate.summary
     let block = model.facts.subjects[model.facts.number(summary)].block
     guard block != 0 else { return }
     let subject = model.facts.subjects[block]
-    if isVerified || !proof.endsEpoch || subject.watermark == 0 {
-      count(.certify, proof.statement, proof.signatures, by: n)
+    if isVerified || !certificate.endsEpoch || subject.watermark == 0 {
+      count(.certify, certificate.statement, certificate.signatures, by: n)
     }
     guard broken == nil, let members = model.facts.memberships[summary.members] else { return }
     model.facts.recordState(
@@ -267,9 +269,9 @@ package struct Conformance: Sendable {
       plannedEnd: Int(clamping: summary.plannedEnd.rawValue))
     guard subject.height > model.facts.subjects[latest].height else { return }
     demand(.assume, latest, block)
-    if proof.endsEpoch, let former = self.members(of: proof.epoch) {
+    if certificate.endsEpoch, let former = self.members(of: certificate.epoch) {
       model.facts.recordState(
-        after: subject.block, epoch: Int(proof.epoch.rawValue), of: former,
+        after: subject.block, epoch: Int(certificate.epoch.rawValue), of: former,
         plannedEnd: subject.height)
     }
     latest = block

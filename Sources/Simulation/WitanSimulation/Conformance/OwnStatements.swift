@@ -56,10 +56,10 @@ struct OwnStatements {
     case .write(let records), .rewrite(let records):
       for record in records {
         switch record {
-        case .decided(let proof): add(host.durableCertificate(at: proof.sequence))
-        case .stable(let proof):
+        case .decided(let certificate): add(host.durableCertificate(at: certificate.sequence))
+        case .stable(let certificate):
           add(host.stableCheckpoint)
-          add(host.change(to: proof.summary.epoch)?.certificate)
+          add(host.change(to: certificate.summary.epoch)?.certificate)
         default: break
         }
       }
@@ -85,8 +85,9 @@ struct OwnStatements {
       }
       for lock in viewChange.body.locks {
         switch lock {
-        case .prepared(let proof): add(proof.statement(.prepare), signedBy: proof.prepares)
-        case .committed(let proof, _): add(proof)
+        case .prepared(let certificate):
+          add(certificate.statement(.prepare), signedBy: certificate.prepares)
+        case .committed(let certificate, _): add(certificate)
         }
       }
     default: break

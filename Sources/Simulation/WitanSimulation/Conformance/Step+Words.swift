@@ -13,8 +13,8 @@ extension Tracer.Output {
     case .restart: "starts"
     case .record(.locked(let lock)):
       "locks block \(lock.header.digest.short) at \(lock.header.height) in view \(lock.view)"
-    case .record(.decided(let proof)): "decides by a \(proof.statement.words)"
-    case .record(.stable(let proof)): "relies on a \(proof.statement.words)"
+    case .record(.decided(let certificate)): "decides by a \(certificate.statement.words)"
+    case .record(.stable(let certificate)): "relies on a \(certificate.statement.words)"
     case .record(.leftView(let change)): "signs a \(change.statement.words)"
     case .record(.opened(let newView)): "enters by a \(newView.statement.words)"
     case .record(.rejoining): "votes again after it lost its journal"

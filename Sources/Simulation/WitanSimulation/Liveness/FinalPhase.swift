@@ -263,27 +263,27 @@ struct FinalPhase {
     }
   }
 
-  /// Tests that a client isn't stuck with outdated proofs. It first makes several certified reads,
-  /// so that faulty members collect proofs which they can replay. It then writes, and must be able
-  /// to read the later state. Each read asks one member first, and tries the next member as long as
-  /// the block that it needs has no certificate.
+  /// Tests that a client isn't stuck with outdated Merkle proofs. It first makes several certified
+  /// reads, so that faulty members collect proofs which they can replay. It then writes, and must
+  /// be able to read the later state. Each read asks one member first, and tries the next member as
+  /// long as the block that it needs has no certificate.
   private mutating func demandFreshProofs() throws {
     guard run.cluster.parameters.certificationDelay > .zero, run.draw.chance(0.25),
       let rows = run.workload.publicRows(of: 0, in: run)
     else { return }
     let complaint = "client 0 can't read what is certified"
-    let reads = run.cluster.machines.indices.map { _ in ClientCall.read(rows, provedAfter: 1) }
+    let reads = run.cluster.machines.indices.map { _ in ClientCall.read(rows, certifiedAfter: 1) }
     _ = try time(of: Array(reads.prefix(8)), within: limit, complaint)
     writes[0] = nil
     try demand(within: limit) { $0.isServed(0) ? nil : "client 0 isn't served" }
-    let read = ClientCall.read(rows, provedAfter: run.oracle.state.frontier)
+    let read = ClientCall.read(rows, certifiedAfter: run.oracle.state.frontier)
     _ = try time(of: [read], within: limit, complaint)
   }
 
   private mutating func demandCertifiedReads() throws {
     for client in run.cluster.clients.indices {
       guard let rows = run.workload.publicRows(of: client, in: run) else { continue }
-      let tag = ask(.read(rows, limit: 1, provedAfter: 1), by: client)
+      let tag = ask(.read(rows, limit: 1, certifiedAfter: 1), by: client)
       try demand(within: limit) {
         $0.ended[tag]?.hasRun == true ? nil : "client \(client) can't read what is certified"
       }

@@ -35,7 +35,9 @@ struct ConnectionKeys: Sendable {
   /// The key with which the sender of a reply has authenticated its connection to the client; nil
   /// for other packets. A faulty machine that replies in another member's name is assumed to have
   /// stolen that member's previous key, if the member has replaced one.
-  static func provedKey(for content: Packet.Content, from sender: Int, among machines: Machines)
+  static func authenticatedKey(
+    for content: Packet.Content, from sender: Int, among machines: Machines
+  )
     -> PublicKey?
   {
     guard case .reply(let reply) = content else { return nil }

@@ -263,7 +263,7 @@ package struct Fabric: Sendable {
   /// matter.
   private static func size(of message: Message, isWeighed: Bool) -> Int {
     switch message {
-    case .prepare, .commit, .checkpoint, .fetchBlock, .proved: voteSize
+    case .prepare, .commit, .checkpoint, .fetchBlock, .endorsement: voteSize
     default: isWeighed ? message.encoded.count : 0
     }
   }

@@ -131,7 +131,7 @@ package struct MilestoneWatch: Sendable {
     case .falseEndorsement: record(.falseEndorsement)
     case .invalidChunk: record(.falseState)
     case .refusedBlock: record(.blockRefused)
-    case .rejected(let rejection, _, _): if rejection.provesFault { record(.refusal) }
+    case .rejected(let rejection, _, _): if rejection.impliesFaultySender { record(.refusal) }
     case .decided, .executed, .impossibleMembers, .diverged, .migrating, .failedMigration,
       .failedAlarm,
       .brokenInvariant:

@@ -9,7 +9,9 @@ extension Run {
     processObservations()
     var verdict = ReplicaRecorder()
     verdict.now = cluster.now
-    for proof in proofs.dropFirst(evidence.count) { verdict.record(.evidence(proof), by: .noNode) }
+    for found in evidence.dropFirst(reportedEvidence.count) {
+      verdict.record(.evidence(found), by: .noNode)
+    }
     if let violations { cluster.record(violations, in: &verdict) }
     verdict.record(
       event: .scenarioRun(

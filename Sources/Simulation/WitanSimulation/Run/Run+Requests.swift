@@ -78,7 +78,7 @@ extension Run {
     cursors.record(call, tag: asked)
     // Give certified reads a time-out. Such a read waits for a certain block to be certified, which
     // may need a write that only this client would make.
-    let limit = call.provedAfter == nil ? nil : Micros.milliseconds(500)
+    let limit = call.certifiedAfter == nil ? nil : Micros.milliseconds(500)
     cluster.ask(
       client, .call(call, tag: asked, timeout: (load.clientTimeout ?? limit).map { Duration($0) }))
   }

@@ -38,11 +38,11 @@ extension Run {
 
   /// The evidence that correct replicas reported, followed by what the audit of the disks found
   /// against further culprits.
-  package var proofs: [Evidence] {
-    let reported = evidence
+  package var evidence: [Evidence] {
+    let reported = reportedEvidence
     let audited = oracle.accountability.verdict?.evidence ?? []
     return reported
-      + audited.filter { proof in !reported.contains { $0.culprit == proof.culprit } }
+      + audited.filter { found in !reported.contains { $0.culprit == found.culprit } }
   }
 
   /// The throughput until the target was decided, or until now if it wasn't. The wait for planned

@@ -149,7 +149,7 @@ package struct Run: Sendable {
   package var violations: [Violation] { oracle.violations }
 
   /// The evidence of equivocation that correct replicas reported.
-  package var evidence: [Evidence] { oracle.accountability.evidence }
+  package var reportedEvidence: [Evidence] { oracle.accountability.evidence }
 
   /// An explanation of what the cluster currently waits for.
   package var diagnosis: Diagnosis { Diagnosis(of: cluster) }
@@ -276,9 +276,9 @@ package struct Run: Sendable {
     case .died, .started, .unfit, .paused, .resumed: mayBeDone = true
     case .report(let report):
       if oracle.context.isCorrect(observation.node) { record(report, observation) }
-    case .denounced(let proof):
+    case .denounced(let found):
       if oracle.context.isCorrect(observation.node) {
-        blame(proof.culprit) { $0.convictedAt = $0.convictedAt ?? observation.time }
+        blame(found.culprit) { $0.convictedAt = $0.convictedAt ?? observation.time }
       }
     default: break
     }
@@ -311,10 +311,10 @@ package struct Run: Sendable {
       blame(leader) { $0.suspicions += 1 }
     case .enteredView(let epoch, let view, _) where view > 0:
       viewChanges.insert(ViewID(view, in: epoch))
-    case .rejected(let rejection, _, let sender?) where rejection.provesFault:
+    case .rejected(let rejection, _, let sender?) where rejection.impliesFaultySender:
       blame(sender) { $0.refusals += 1 }
-    case .evidence(let proof):
-      blame(proof.culprit) { $0.convictedAt = $0.convictedAt ?? observation.time }
+    case .evidence(let found):
+      blame(found.culprit) { $0.convictedAt = $0.convictedAt ?? observation.time }
     case .enteredEpoch(let epoch, let members):
       guard epoch > self.epoch else { return }
       self.epoch = epoch

@@ -168,9 +168,9 @@ struct MessageRules {
       "a block is within the limits")
   }
 
-  private mutating func check(_ proof: CommitCertificate, of header: BlockHeader) {
+  private mutating func check(_ certificate: CommitCertificate, of header: BlockHeader) {
     demand(
-      proof.digest == header.digest && proof.sequence == header.height,
+      certificate.digest == header.digest && certificate.sequence == header.height,
       "a decision is for its block")
   }
 
@@ -187,7 +187,7 @@ struct MessageRules {
       demand(
         lock.epoch == statement.epoch && lock.view < statement.view,
         "locks are of earlier views of the epoch")
-      if case .committed(let proof, let header) = lock { check(proof, of: header) }
+      if case .committed(let certificate, let header) = lock { check(certificate, of: header) }
     }
   }
 

@@ -242,9 +242,9 @@ struct StepChecker: Sendable {
       // Tell the specification of this block's decision even if its record isn't durable yet. A
       // decision is a fact about the network rather than this member's own state, so a crash can't
       // undo it.
-      for case .record(.decided(let proof)) in machine.disk.steps
-      where proof.sequence == execution.sequence {
-        conformance?.record(.record(.decided(proof)), of: member)
+      for case .record(.decided(let certificate)) in machine.disk.steps
+      where certificate.sequence == execution.sequence {
+        conformance?.record(.record(.decided(certificate)), of: member)
       }
       conformance?.execute(execution.header, by: member)
       reportDeviation("executes block \(execution.sequence)", at: &machine, on: &fabric)

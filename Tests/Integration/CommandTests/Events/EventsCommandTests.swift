@@ -213,7 +213,7 @@ struct EventsCommandTests {
     try writer.finish()
     for form in ["", "--json"] {
       let session = Session(line: "events \(file) summary \(form)")
-      #expect(session.code == .success && session.output.contains("FAULT_PROVED"))
+      #expect(session.code == .success && session.output.contains("EVIDENCE_FOUND"))
     }
   }
 

@@ -16,9 +16,9 @@ struct RunResult: Decodable {
     let detail: String
   }
 
-  struct Proof: Decodable {
+  struct FoundEvidence: Decodable {
     let culprit: Int
-    let proof: String
+    let bytes: String
   }
 
   struct Culprit: Decodable {
@@ -47,7 +47,7 @@ struct RunResult: Decodable {
   let stateRoots: [String]
   let culprits: [Culprit]
   let violations: [Violation]
-  let evidence: [Proof]
+  let evidence: [FoundEvidence]
   let wallMillis: Double
 
   /// Decodes the last line of a session.

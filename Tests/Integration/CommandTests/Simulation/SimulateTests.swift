@@ -90,9 +90,9 @@ struct SimulateTests {
     scenario.replicas = replicas
     let cluster = try Cluster(scenario.configuration)
     let verifier = Verifier(genesis: cluster.genesis, scheme: cluster.scheme)
-    for proof in result.evidence {
-      #expect(proof.culprit < faulty)
-      let bytes = try #require([UInt8](hex: proof.proof))
+    for found in result.evidence {
+      #expect(found.culprit < faulty)
+      let bytes = try #require([UInt8](hex: found.bytes))
       try Evidence(decoding: bytes).verify(by: verifier)
     }
   }

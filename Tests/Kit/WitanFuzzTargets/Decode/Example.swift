@@ -87,7 +87,7 @@ enum Example {
           .status, StatusBody(isChangingView: true, stable: 1, held: 5), view: 2, sequence: 3,
           by: 1)),
       .fetchBlock(vote(.fetchBlock, for: digest, by: 1)),
-      .proved(vote(.proved, for: digest, by: 1)),
+      .endorsement(vote(.endorsement, for: digest, by: 1)),
       .fetchViewChanges(
         network.seal(.fetchViewChanges, ViewChangeQuery(wanted: named), view: 2, by: 1)),
       .compactPrePrepare(

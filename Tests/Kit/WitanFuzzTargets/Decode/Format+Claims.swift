@@ -48,7 +48,8 @@ extension Example {
     get throws(FormatError) {
       let request = blocks[0].requests[1]
       return FalseVote(
-        proved: network.sign(.proved(request.digest, in: 0, at: 1), by: 2), request: request,
+        proved: network.sign(.endorsement(of: request.digest, in: 0, at: 1), by: 2),
+        request: request,
         counterexample: .init(to: try claim.claim, values: [1]))
     }
   }

@@ -21,7 +21,7 @@ struct StepWorkload<App: ReplicatedApplication>: Workload {
         return .events(after: run.eventCursor(of: client))
       }
       return .read(
-        table, limit: 8, provedAfter: run.draw.chance(0.5) ? run.recentlyCertified() : nil)
+        table, limit: 8, certifiedAfter: run.draw.chance(0.5) ? run.recentlyCertified() : nil)
     }
     var sent = run.workloadState as? [Int: Int] ?? [:]
     sent[client, default: -1] += 1

@@ -11,7 +11,7 @@ struct EventTests {
   @Test func `events keep their size, and kinds their names and numbers`() {
     let catalogue = EventCatalogue.rollup
     let list = catalogue.kinds.map { "\($0.rawValue) \($0.name)" }.joined(separator: "\n")
-    #expect(SHA256.hash(Array(list.utf8)).hex.hasPrefix("f11a019c48861fc3"), "\(list)")
+    #expect(SHA256.hash(Array(list.utf8)).hex.hasPrefix("2910ecd5d17f7c42"), "\(list)")
     #expect(Set(catalogue.names).count == catalogue.kinds.count)
     #expect(catalogue.kinds.allSatisfy(EventKinds.all.contains))
     #expect(MemoryLayout<Event>.size == 56 && MemoryLayout<Event>.stride == 56)

@@ -182,9 +182,9 @@ private struct Visitor {
       } while cursor != .null
       #expect(names == ["bc", "bb", "ba"])
       #expect(try await door("app_list", ["sums"]).text == "-32011")
-      #expect(try await door("app_prove", ["sums", [key]]).text == "-32011")
-      let proof = try await door("app_prove", ["last"])["proof"]?.bytes
-      #expect(throws: Never.self) { try RowProof(decoding: proof ?? []) }
+      #expect(try await door("app_merkleProof", ["sums", [key]]).text == "-32011")
+      let proof = try await door("app_merkleProof", ["last"])["proof"]?.bytes
+      #expect(throws: Never.self) { try MerkleProof(decoding: proof ?? []) }
     }
   }
 

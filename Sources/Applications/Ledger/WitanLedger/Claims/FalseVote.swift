@@ -89,7 +89,7 @@ public struct FalseVote: Equatable, Sendable, CodableAsBytes {
   }
 
   /// The time of the offence. The culprit has signed it, so a reporter can't choose it.
-  public var time: Timestamp { block?.header.timestamp ?? vote.statement.provedAt }
+  public var time: Timestamp { block?.header.timestamp ?? vote.statement.endorsedAt }
 
   /// The reason why evidence is rejected.
   public enum VerificationError: Error, Hashable, Sendable, CustomStringConvertible {
@@ -137,7 +137,7 @@ public struct FalseVote: Equatable, Sendable, CodableAsBytes {
       guard statement.digest == block.header.digest, statement.sequence == block.header.height
       else { throw .otherBlock }
     case .request(let request):
-      guard statement.kind == .proved else { throw .noVote(statement.kind) }
+      guard statement.kind == .endorsement else { throw .noVote(statement.kind) }
       guard statement.digest == request.digest else { throw .otherBlock }
     }
     guard statement.isSigned(vote.signature, by: key, chain: chain, scheme: scheme) else {
@@ -185,7 +185,7 @@ public struct FalseVote: Equatable, Sendable, CodableAsBytes {
 
   public init(from reader: inout ByteReader) throws(FormatError) {
     vote = try SignedStatement(from: &reader)
-    if vote.statement.kind == .proved {
+    if vote.statement.kind == .endorsement {
       subject = .request(try Request(from: &reader))
       counterexample = try Counterexample(from: &reader)
     } else {

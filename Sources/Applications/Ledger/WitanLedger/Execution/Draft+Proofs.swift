@@ -60,12 +60,12 @@ extension Draft {
 }
 
 extension FalseVote {
-  func isEarly(at now: Timestamp) -> Bool { time > now + Statement.provedAtTolerance }
+  func isEarly(at now: Timestamp) -> Bool { time > now + Statement.endorsementTolerance }
 
   /// Whether the time for reporting a false claim is over. A statement counts even if its signer has
   /// dated it back a little, so that much is added.
   func isLate(at now: Timestamp, under economy: Economy) -> Bool {
-    let margin = block == nil ? Statement.provedAtTolerance : .zero
+    let margin = block == nil ? Statement.endorsementTolerance : .zero
     return counterexample != nil && now > time + economy.term + economy.reportDelay + margin
   }
 }

@@ -22,10 +22,12 @@ extension Replica {
   /// because correct members keep and serve the blocks that they are locked on.
   private mutating func usableViewChanges(into effects: inout Effects) -> [ViewChange] {
     // Leave out view-changes whose checkpoint this replica can't verify (see
-    // `Verifier.isUnproven`), because backups might refuse a new-view that names them. A correct
-    // sender learns a later checkpoint from this replica's own view-change, and shows that one in
-    // the next view.
-    var changes = viewChanges.viewChanges(for: view).filter { !verifier.isUnproven($0) }
+    // `Verifier.restsOnUnknownEpochStart`), because backups might refuse a new-view that names
+    // them. A correct sender learns a later checkpoint from this replica's own view-change, and
+    // shows that one in the next view.
+    var changes = viewChanges.viewChanges(for: view).filter {
+      !verifier.restsOnUnknownEpochStart($0)
+    }
     while true {
       let missing = Selection(of: changes, chain: chain).headers.filter { header in
         isMissing(header)

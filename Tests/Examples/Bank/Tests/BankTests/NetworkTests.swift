@@ -13,7 +13,7 @@ import WitanTesting
     let client = try network.client(ada.secret)
     let paid = try await client.submit(.transfer(to: bob.key, amount: 5))
     #expect(try await client.read(Bank.balances[ada.key]) == 95)
-    #expect(try await client.read(Bank.supply, provedAfter: paid.block) == 100)
+    #expect(try await client.read(Bank.supply, certifiedAfter: paid.block) == 100)
     await #expect(throws: Bank.CommandError.insufficient(balance: 95)) {
       try await client.submit(.transfer(to: bob.key, amount: 500))
     }
@@ -21,7 +21,7 @@ import WitanTesting
     try await client.submit(.escrow(to: bob.key, amount: 20, for: .seconds(1)))
     for try await emitted in client.events(after: .start) where emitted.event?.cause == .refund {
       #expect(
-        try await client.read(Bank.balances[ada.key], provedAfter: emitted.cursor.block) == 95)
+        try await client.read(Bank.balances[ada.key], certifiedAfter: emitted.cursor.block) == 95)
       break
     }
 

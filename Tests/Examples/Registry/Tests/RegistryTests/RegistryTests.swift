@@ -33,13 +33,13 @@ struct RegistryTests {
     let (genesis, absent, present) = try await withLocalNetwork(Registry()) {
       network in
       let client = try network.client()
-      let absent = try await client.prove(row)
+      let absent = try await client.merkleProof(of: row)
       try await client.submit(atomically: [
         .claim(namespace: "swift"),
         .propose(namespace: "swift", version: "1.0", digest: digest, embargo: nil),
         .approve(namespace: "swift", version: "1.0"),
       ])
-      return (network.genesis, absent, try await client.prove(row))
+      return (network.genesis, absent, try await client.merkleProof(of: row))
     }
     let before = try absent.value(of: row, in: genesis)
     let after = try present.value(of: row, in: genesis)

@@ -77,7 +77,7 @@ struct ViewTests {
     let seen = Event(.attestationReceived, at: 0, actor: r1, subject: r2)
     #expect(seen.concerns(r2) && !seen.concerns(r1))
     // A finding doesn't concern its subject.
-    let proved = Event(.faultProved, at: 0, actor: r1, subject: r2)
+    let proved = Event(.evidenceFound, at: 0, actor: r1, subject: r2)
     #expect(proved.concerns(r1) && !proved.concerns(r2))
     #expect(Event(.nodeOffline, at: 0, subject: r2).concerns(r2))
   }

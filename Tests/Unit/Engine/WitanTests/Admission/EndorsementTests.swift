@@ -21,8 +21,9 @@ struct EndorsementTests {
   private func proof(
     of request: Request, by index: Int, in cluster: ManualCluster, age: Duration = .zero
   ) -> Message {
-    let statement = Statement.proved(request.digest, in: 0, at: cluster.moment.timeOfDay - age)
-    return .proved(
+    let statement = Statement.endorsement(
+      of: request.digest, in: 0, at: cluster.moment.timeOfDay - age)
+    return .endorsement(
       statement.signed(
         by: ReplicaID(UInt32(index)), with: cluster.signer(index), chain: cluster.chain))
   }
@@ -49,7 +50,7 @@ struct EndorsementTests {
     cluster.clockOffset = .hours(1)
     try cluster.submit(request)
     cluster.run()
-    let age = Statement.provedAtTolerance / (1 + (1 - weak)) - .milliseconds(1)
+    let age = Statement.endorsementTolerance / (1 + (1 - weak)) - .milliseconds(1)
     cluster.send(proof(of: request, by: 3, in: cluster, age: age), to: 1 - weak)
     cluster.elapse(.seconds(5))
     #expect(cluster.correct.allSatisfy { cluster[$0].executed == 1 && cluster[$0].view == 0 })
@@ -137,7 +138,7 @@ struct EndorsementTests {
 
   @Test func `a replica follows a decided block for which it couldn't vote`() throws {
     var (cluster, request) = try cluster(weak: [3])
-    cluster.delivers = { $0.to != 3 || $0.kind != .proved }
+    cluster.delivers = { $0.to != 3 || $0.kind != .endorsement }
     try cluster.submit(request)
     cluster.elapse(.seconds(5))
     #expect(cluster[3].executed == 1 && cluster[3].view == 0 && !hasVoted(cluster.nodes[3]))

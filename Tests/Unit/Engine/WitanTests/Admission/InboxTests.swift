@@ -52,7 +52,8 @@ struct InboxTests {
     let request = cluster.request(1)
     add(Message.request(request).encoded, of: .replica(1), times: 500)
     add(
-      Message.proved(cluster.vote(.proved, for: .zero, at: 0, by: 1)).encoded, of: .replica(1),
+      Message.endorsement(cluster.vote(.endorsement, for: .zero, at: 0, by: 1)).encoded,
+      of: .replica(1),
       times: 500)
     add(Call.request(request).encoded, of: .address(1), times: 500)
     _ = begin()

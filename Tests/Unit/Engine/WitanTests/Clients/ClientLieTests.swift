@@ -27,7 +27,7 @@ struct ClientLieTests {
         by: liar, in: network, hearing: replies + [request, network.request(9, client: 9)])
       for lie in lies.about(replies[2], seed: draw.next()) + replies.prefix(2) {
         var deceived = client
-        deceived.handle(.reply(lie, provedKey: connection))
+        deceived.handle(.reply(lie, authenticatedKey: connection))
         guard deceived.finished[1] != nil else { continue }
         let isProved = !needsReceipt && connection != nil && lie.signer == liar
         #expect(lie.signer >= 2 && (isProved || network.hasSigned(lie.signed)), "\(lie)")

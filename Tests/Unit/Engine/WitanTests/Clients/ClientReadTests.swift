@@ -147,7 +147,7 @@ struct ClientReadTests {
 
   @Test("A certified read accepts one replica's proved answer")
   func certified() throws {
-    let row = try ProvedRow()
+    let row = try CertifiedRow()
     let network = try Network(4)
     var client = ClientHarness(network)
     client.handle(.read(tag: 1, question: row.question, .certified(since: 60)))
@@ -167,7 +167,7 @@ struct ClientReadTests {
 
   @Test("A replica whose proof is false is reported, and another is asked")
   func unproved() throws {
-    let row = try ProvedRow()
+    let row = try CertifiedRow()
     let network = try Network(4)
     let good = network.certificate(network.summary(at: 64, root: row.root))
     let few = network.certificate(network.summary(at: 64, root: row.root), by: [0, 1])
@@ -220,7 +220,7 @@ struct ClientReadTests {
 
   @Test("A certified answer from a later epoch is accepted with its lineage")
   func laterEpoch() throws {
-    let row = try ProvedRow()
+    let row = try CertifiedRow()
     let network = try Network(4)
     var client = ClientHarness(network)
     client.handle(.read(tag: 1, question: row.question, .certified(since: 0)))

@@ -139,7 +139,8 @@ struct ClientRequestTests {
     let unsigned = Reply.signed(
       [ReplyBody(to: request, outcome: .result([7]))], epoch: 0, view: 0, sequence: 3, by: 2,
       with: network.signer(3), chain: network.chain)[0]
-    client.handle(.reply(unsigned, provedKey: connection.key.map { network.signer($0).publicKey }))
+    client.handle(
+      .reply(unsigned, authenticatedKey: connection.key.map { network.signer($0).publicKey }))
     #expect(client.finished.isEmpty != (connection.key == 2 && !connection.withReceipt))
     for case .finished(_, .success(let result)) in client.effects { #expect(result.receipt == nil) }
   }

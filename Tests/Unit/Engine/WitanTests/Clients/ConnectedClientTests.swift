@@ -234,10 +234,10 @@ struct ConnectedClientTests {
     client.cluster.delivers = { $0.to == 0 || ![.checkpoint, .manifest].contains($0.message.kind) }
     try client.cluster.execute(5...8, by: 1)
     client.unreachable = [1, 2, 3]
-    try client.handle(.call(.read(row.range, provedAfter: 1), tag: 1))
+    try client.handle(.call(.read(row.range, certifiedAfter: 1), tag: 1))
     #expect(try client.outcome(of: 1).block == 8)
     client.unreachable = [0]
-    let read = ClientCall.read(Row<Done>("other", access).range, provedAfter: 1)
+    let read = ClientCall.read(Row<Done>("other", access).range, certifiedAfter: 1)
     try client.handle(.call(read, tag: 2, timeout: .seconds(10)))
     #expect(throws: ClientError.self) { try client.outcome(of: 2) }
   }
@@ -249,10 +249,10 @@ struct ConnectedClientTests {
       try client.handle(.call(put(1, UInt8(tag)), tag: tag))
       try client.wait(for: tag)
     }
-    try client.handle(.call(.read(row.range, provedAfter: 4), tag: 10))
+    try client.handle(.call(.read(row.range, certifiedAfter: 4), tag: 10))
     #expect(
       try client.outcome(of: 10).rows(of: KeyValueStore.values.all).rows.map(\.value) == [[4]])
-    try client.handle(.call(.read(row.range, provedAfter: 5), tag: 11, timeout: .seconds(1)))
+    try client.handle(.call(.read(row.range, certifiedAfter: 5), tag: 11, timeout: .seconds(1)))
     #expect(throws: ClientError.unanswered(nil)) { try client.outcome(of: 11) }
   }
 

@@ -101,7 +101,7 @@ struct LightClientTests {
 
   @Test("A certified answer must match the question, be recent and be proved")
   func answers() throws {
-    let row = try ProvedRow()
+    let row = try CertifiedRow()
     var client = client
     let query = Query(
       number: 3, mode: .certified(since: 64), content: row.question, signer: network.client(),

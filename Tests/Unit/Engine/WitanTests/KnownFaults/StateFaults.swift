@@ -71,7 +71,7 @@ struct StateFaults {
       systemRoot: SHA256.hash([3]))
     for voters in [[0], [0, 1]] as [[ReplicaID]] {
       let manifest = cluster.manifest(cluster.certificate(summary, by: voters))
-      #expect(cluster.send(manifest, to: 3)?.provesFault == true)
+      #expect(cluster.send(manifest, to: 3)?.impliesFaultySender == true)
     }
     // Three members claim three different states, and their status is far ahead.
     for index in 0...2 {

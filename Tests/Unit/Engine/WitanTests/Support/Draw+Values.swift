@@ -173,7 +173,7 @@ extension Draw {
     case .status:
       .status(sealed(.status, status()))
     case .feed: .feed(sealed(.feed, Feed(feedContent(), by: fixed())))
-    case .proved: .proved(statement(.proved))
+    case .endorsement: .endorsement(statement(.endorsement))
     case .fetchBlock: .fetchBlock(statement(.fetchBlock))
     case .fetchViewChanges: .fetchViewChanges(sealed(.fetchViewChanges, viewChangeQuery()))
     case .block: .block(sealed(.block, block()))

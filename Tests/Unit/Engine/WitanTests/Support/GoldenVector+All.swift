@@ -102,8 +102,8 @@ extension GoldenVector {
           "message-checkpoint", "A vote for a state",
           .checkpoint(network.vote(.checkpoint, for: stable.summary.digest, by: 3))),
         message(
-          "message-proved", "The claims of a request are proved",
-          .proved(network.vote(.proved, for: digest, by: 1))),
+          "message-endorsement", "The claims of a request are proved",
+          .endorsement(network.vote(.endorsement, for: digest, by: 1))),
         message(
           "message-fetch-block", "Asks for a block",
           .fetchBlock(network.vote(.fetchBlock, for: digest, by: 1))),

@@ -15,7 +15,7 @@ func storeAnswer(_ key: UInt8, _ value: [UInt8]?) -> [UInt8] {
 }
 
 /// A state of the store in which key 5 has the value 7, and the proof of that.
-struct ProvedRow {
+struct CertifiedRow {
   let question = storeQuestion(5)
   let answer = storeAnswer(5, [7])
   let root: Digest

@@ -36,7 +36,7 @@ struct Notation {
     case .viewChange: "view-change"
     case .newView: "new-view"
     case .fetchBlock: "fetch-block"
-    case .proved: "proved"
+    case .endorsement: "endorsement"
     case .fetchViewChanges: "fetch-view-changes"
     case .evidence: "evidence"
     case .fetchState: "fetch-state"
@@ -74,7 +74,7 @@ struct Notation {
     case .viewChange(let change): return "\(kind) v\(statement.view) \(viewChange(change))"
     case .newView(let newView): return "\(kind) v\(statement.view) \(self.newView(newView))"
     case .status(let status): return "\(kind) v\(statement.view) \(self.status(status))"
-    case .fetchBlock(let query), .proved(let query):
+    case .fetchBlock(let query), .endorsement(let query):
       return "\(kind) n\(statement.sequence) \(names.name(of: query.statement.digest))"
     case .fetchViewChanges(let query):
       let wanted = query.body.wanted.map {

@@ -117,7 +117,7 @@ struct LieTests {
     var verifier = network.verifier
     verifier.learn(try network.renewal(in: 1, at: 64))
     let relayable: Set<StatementKind> = [
-      .prePrepare, .prepare, .commit, .checkpoint, .viewChange, .newView, .evidence, .proved,
+      .prePrepare, .prepare, .commit, .checkpoint, .viewChange, .newView, .evidence, .endorsement,
     ]
     // A feed has its signer's key within it, which the receiver compares with its followers'.
     // The golden manifest shows another change of members.

@@ -109,7 +109,7 @@ struct ManifestTests {
           statement: signed.statement, signer: 1, signature: signed.signature), body: body)
       let reason = rejection(of: .manifest(forged))
       #expect(reason == (epoch == 0 ? .badSignature : .unknownEpoch(1)))
-      #expect(reason?.provesFault == false)
+      #expect(reason?.impliesFaultySender == false)
     }
   }
 

@@ -260,8 +260,8 @@ struct VerifierTests {
       .malformed(.truncated), .unknownEpoch(1), .notMember(1), .badSignature, .staleView,
       .badCertificate(.unknownEpoch(1)), .duplicate, .overQuota, .aboveWindow,
     ]
-    for proof in proofs { #expect(proof.provesFault, "\(proof)") }
-    for other in others { #expect(!other.provesFault, "\(other)") }
+    for proof in proofs { #expect(proof.impliesFaultySender, "\(proof)") }
+    for other in others { #expect(!other.impliesFaultySender, "\(other)") }
   }
 
   @Test("The largest numbers are accepted in every message (F42)")

@@ -28,7 +28,7 @@ struct MonitorTests {
         digest: Digest.zero.shortened)
       let reward = ClusterEvent.rewardPaid(
         sequence: SequenceNumber(sequence), validator: 1, units: 3)
-      for event in [reward, .faultProved(conviction, proof: nil)] {
+      for event in [reward, .evidenceFound(conviction, evidence: nil)] {
         monitor.record(Event(event, at: .seconds(sequence), by: NodeID(0)))
       }
     }

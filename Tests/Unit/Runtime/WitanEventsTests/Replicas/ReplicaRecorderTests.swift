@@ -99,17 +99,17 @@ struct ReplicaRecorderTests {
       Statement(.prepare, epoch: 0, view: 2, sequence: 7, digest: digest)
         .signed(by: 3, with: authority.signer(3), chain: .zero)
     }
-    let proof = Evidence.conflict(vote(SHA256.hash([1])), vote(SHA256.hash([2])))
+    let evidence = Evidence.conflict(vote(SHA256.hash([1])), vote(SHA256.hash([2])))
     var recorder = ReplicaRecorder()
-    recorder.record(.evidence(proof), by: NodeID(0))
-    recorder.record(.evidence(proof), by: NodeID(1))
-    #expect(recorder.events.map { $0.fieldsText?.contains("proof") } == [true, false])
+    recorder.record(.evidence(evidence), by: NodeID(0))
+    recorder.record(.evidence(evidence), by: NodeID(1))
+    #expect(recorder.events.map { $0.fieldsText?.contains("evidence") } == [true, false])
     var monitor = Monitor()
     for event in recorder.events { monitor.record(event) }
     let incident = try #require(monitor.incidents.first)
     #expect(monitor.incidents.count == 1 && incident.culprit == 3)
     #expect(incident.fault.conflict == .prepare && incident.conviction.sequence == 7)
-    #expect(try Evidence(decoding: incident.proof) == proof)
+    #expect(try Evidence(decoding: incident.evidence) == evidence)
   }
 
   @Test func `refusal reasons have unique names`() {
@@ -117,7 +117,7 @@ struct ReplicaRecorderTests {
     #expect(RefusalReason(.badSignature).words == "bad signature")
     // Rejections and events agree on which messages prove a fault.
     for rejection in [.badSignature, .equivocation, .duplicate] as [MessageError] {
-      #expect(RefusalReason(rejection).provesFault == rejection.provesFault)
+      #expect(RefusalReason(rejection).impliesFaultySender == rejection.impliesFaultySender)
     }
   }
 }

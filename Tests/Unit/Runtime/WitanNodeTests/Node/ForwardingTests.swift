@@ -40,7 +40,7 @@ import WitanText
       for client in clients {
         let text = try await client.submit([1]).reply
         #expect(try await client.read(Guestbook.text) == text)
-        let proof = try await client.prove(Guestbook.text)
+        let proof = try await client.merkleProof(of: Guestbook.text)
         #expect(try proof.value(of: Guestbook.text, in: network.genesis).content == text)
         while await Set(client.statuses(within: .seconds(1)).keys) != [0, 1, 2] {}
       }

@@ -185,14 +185,16 @@ private struct Visitor: NodeAgent {
       #expect(await client.askNodes("echo", [1, 2]) == [0: [2, 1]])
 
       let block = nodes[0].status.executed
-      var proof: RowProof?
+      var proof: MerkleProof?
       try await until {
-        proof = try nodes[0].proveBlocking(Guestbook.text.question, since: block, knownEpoch: 0)
+        proof = try nodes[0].merkleProofBlocking(
+          Guestbook.text.question, since: block, knownEpoch: 0)
         return proof != nil
       }
       #expect(try proof?.value(of: Guestbook.text, in: network.genesis).content == [1, 7])
       #expect(
-        try nodes[0].proveBlocking(Guestbook.text.question, since: 1_000, knownEpoch: 0) == nil)
+        try nodes[0].merkleProofBlocking(Guestbook.text.question, since: 1_000, knownEpoch: 0)
+          == nil)
       #expect(try await client.eventBatch(after: nil).events.isEmpty)
     }
   }
@@ -203,7 +205,7 @@ private struct Visitor: NodeAgent {
     var configuration = try network.configuration(of: 0)
     #expect(throws: WitanError.self) { try folder.backUp(to: "\(network.folder)/early") }
     try await network.run { client, nodes in
-      _ = try await client.read(Guestbook.text, provedAfter: client.submit([1]).block)
+      _ = try await client.read(Guestbook.text, certifiedAfter: client.submit([1]).block)
       #expect(folder.isInUse)
       #expect(await refusal(of: configuration).contains("another process"))
       await #expect(throws: WitanError.self) { try await nodes[0].run() }
@@ -258,7 +260,7 @@ private struct Visitor: NodeAgent {
     let network = try NodeFixture(1)
     let old = DataFolder("\(network.folder)/r0")
     try await network.run { client, _ in
-      _ = try await client.read(Guestbook.text, provedAfter: client.submit([1]).block)
+      _ = try await client.read(Guestbook.text, certifiedAfter: client.submit([1]).block)
     }
     let succession = try Succession(of: network.genesis, sources: [old.readSource()])
     let trusted = try TrustedCheckpoint(latestIn: old.path, of: network.genesis, from: nil)

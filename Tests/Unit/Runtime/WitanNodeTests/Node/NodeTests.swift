@@ -272,7 +272,7 @@ struct NodeTests {
       }
       // Each member is asked in turn, and has no certified state yet.
       await #expect(throws: ClientError.self) {
-        try await client.read(Guestbook.text, provedAfter: 1)
+        try await client.read(Guestbook.text, certifiedAfter: 1)
       }
       #expect(messages.withLock { $0 }.filter { $0.hasPrefix("ignored") } == [])
     }

@@ -160,7 +160,7 @@ private struct Closing<Former: ReplicatedApplication>: ReplicatedApplication {
         try await old.perform(.submit([command])).results == [.aborted(.unexpected(name: name))])
     }
     let written = try await old.submit(.price(item: 2, euros: 5))
-    #expect(try await old.read(prices[2], provedAfter: written.block) == 5)
+    #expect(try await old.read(prices[2], certifiedAfter: written.block) == 5)
 
     // A program without the former type refuses the old state, and leaves it as it is.
     while await new.statuses(within: .seconds(2))[2]?["stable"]?.unsigned ?? 0 == 0 {}
@@ -190,7 +190,7 @@ private struct Closing<Former: ReplicatedApplication>: ReplicatedApplication {
       try await old.submit(.price(item: 3, euros: 2))
     }
     guard case .unreadableReply(_, let block) = replaced else { throw replaced ?? .unknown }
-    #expect(try await old.read(prices[3], provedAfter: block) == 200)
+    #expect(try await old.read(prices[3], certifiedAfter: block) == 200)
     await #expect(throws: ClientError.unreadableRefusal([0xA0])) {
       try await old.submit(.price(item: 3, euros: 0))
     }

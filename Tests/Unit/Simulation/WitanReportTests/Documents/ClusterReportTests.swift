@@ -93,7 +93,7 @@ struct ClusterReportTests {
     let others: JSON = [
       "cause": "killed", "timer": "status", "message": "prepare", "digest": "0123456789abcdef",
       "root": "ffffffffffffffff", "claim": "0000000000000000", "act": "isCorrupted",
-      "proof": "00ff",
+      "evidence": "00ff",
       "offence": "omission", "read": "certified", "outcome": "executed", "guarantee": "safety",
       "isByzantine": true, "begins": true, "isDamaged": false, "isRight": false,
       "isUnawaited": false,

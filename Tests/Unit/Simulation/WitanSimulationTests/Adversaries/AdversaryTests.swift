@@ -27,7 +27,7 @@ struct AdversaryTests {
         3s..6s partition 0-2 | 3
         """)
     if needsViewChange { scenario.faults.append(Fault(.pause([0]), from: 0, until: .seconds(2))) }
-    if ["claim-ambush", "endless-claims", "always-proved"].contains(name) {
+    if ["claim-ambush", "endless-claims", "always-endorses"].contains(name) {
       scenario.solver = .simulated
     }
     if name == "flooding-peer" { scenario.adversaries[0].trigger = Trigger(chance: 0.25) }
@@ -41,7 +41,7 @@ struct AdversaryTests {
       counts.withheld > 0
     case "crash-repeat": counts.crashes > 0
     case "slow-leader", "rival-proposals": counts.delayed > 0
-    case "censoring-leader", "epoch-churn", "wrong-verdicts", "always-proved":
+    case "censoring-leader", "epoch-churn", "wrong-verdicts", "always-endorses":
       counts.wrongVerdicts > 0
     // Name a new adversary above, unless it makes messages up.
     default: counts.fabricated > 0

@@ -53,7 +53,7 @@ struct LiarTests {
           sent.append(message)
         }
       })
-    #expect(run.violations == [] && run.evidence.contains { $0.culprit == 0 })
+    #expect(run.violations == [] && run.reportedEvidence.contains { $0.culprit == 0 })
     let host = run.cluster.machines[1].host
     var objections = 0
     for message in sent {

@@ -102,7 +102,7 @@ struct SolvedClaimTests {
 
   @Test(arguments: [SolverKind.real, .simulated])
   func `a member that always says proved is named and slashed`(_ solver: SolverKind) throws {
-    var scenario = scenario(solver, attackers: [("always-proved", [3])])
+    var scenario = scenario(solver, attackers: [("always-endorses", [3])])
     scenario.blocks = 30
     var run = try Run(scenario)
     #expect(run.complete(scenario).isComplete)

@@ -46,7 +46,7 @@ struct RecordedRun: Sendable {
       let row = KeyValueStore.values[key]
       cluster.ask(0, .call(.read(row), tag: 100 + tag))
       cluster.ask(
-        1, .call(.read(row.range, provedAfter: 4), tag: 100 + tag, timeout: .milliseconds(400)))
+        1, .call(.read(row.range, certifiedAfter: 4), tag: 100 + tag, timeout: .milliseconds(400)))
       cluster.run(for: .milliseconds(500))
       observations += cluster.takeObservations()
     }

@@ -117,7 +117,7 @@ struct ScenarioRunTests {
     var run = try Run(scenario)
     _ = run.complete(scenario)
     #expect(run.violations.contains { $0.kind == .fork })
-    #expect(Set(run.proofs.map(\.culprit)) == [0, 1])
+    #expect(Set(run.evidence.map(\.culprit)) == [0, 1])
   }
 
   @Test func `a scenario created in code is checked like a parsed one`() {

@@ -26,8 +26,8 @@ struct LimitsTests {
     let attackers = Set((0...bound).map { ReplicaID(UInt32($0)) })
     #expect(attackers.isSuperset(of: verdict.culprits))
     // The evidence can be verified with the genesis alone.
-    #expect(Set(story.run.proofs.map(\.culprit)).isSuperset(of: verdict.culprits))
-    for proof in story.run.proofs {
+    #expect(Set(story.run.evidence.map(\.culprit)).isSuperset(of: verdict.culprits))
+    for proof in story.run.evidence {
       #expect(throws: Never.self) {
         try proof.verify(story.run.cluster.genesis, scheme: story.run.cluster.scheme)
       }

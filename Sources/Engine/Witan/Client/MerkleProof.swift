@@ -2,15 +2,15 @@
 /// gaps. Anyone can check it offline, with nothing but the network's genesis.
 ///
 /// ```swift
-/// let file = try await client.prove(Bank.supply).encoded
-/// let proved = try RowProof(decoding: file).value(of: Bank.supply, in: genesis)
+/// let file = try await client.merkleProof(of: Bank.supply).encoded
+/// let proved = try MerkleProof(decoding: file).value(of: Bank.supply, in: genesis)
 /// print(proved.content ?? 0, proved.time)
 /// ```
 ///
 /// A proof doesn't expire, so check that its time is recent enough for your purpose. Anyone who
 /// obtains enough keys of former members could forge one, unless you verify it from a later
 /// checkpoint that you trust.
-public struct RowProof: Equatable, Sendable, CodableAsBytes {
+public struct MerkleProof: Equatable, Sendable, CodableAsBytes {
   private let question: [UInt8]
   private let certificate: CheckpointCertificate
   private let pages: [UInt8]
@@ -48,7 +48,7 @@ public struct RowProof: Equatable, Sendable, CodableAsBytes {
   /// proof is invalid or doesn't cover this row.
   public func value<Value>(
     of row: Row<Value>, in genesis: Genesis, from checkpoint: TrustedCheckpoint? = nil
-  ) throws -> Proved<Value?> {
+  ) throws -> Certified<Value?> {
     var client = LightClient(genesis: genesis, from: checkpoint, timeOfDay: 0)
     return try read(row.range, with: &client).map { list in
       try list.values.first.map { try CBOR.decode(from: $0) }
@@ -59,7 +59,7 @@ public struct RowProof: Equatable, Sendable, CodableAsBytes {
   /// if its `rest` is nil. Throws if the proof is invalid or doesn't cover this range.
   public func rows<Key, Value>(
     of rows: Rows<Key, Value>, in genesis: Genesis, from checkpoint: TrustedCheckpoint? = nil
-  ) throws -> Proved<RowBatch<Key, Value>> {
+  ) throws -> Certified<RowBatch<Key, Value>> {
     var client = LightClient(genesis: genesis, from: checkpoint, timeOfDay: 0)
     return try read(rows.range, with: &client).map {
       try RowBatch($0, of: rows, at: certificate.sequence)
@@ -82,7 +82,8 @@ public struct RowProof: Equatable, Sendable, CodableAsBytes {
   /// Verifies the certificate, and reads the caller's range from the proof's pages. It doesn't use
   /// the range that the proof itself names, so a proof of other rows can't be mistaken for a proof
   /// of these.
-  package func read(_ range: RowRange, with client: inout LightClient) throws -> Proved<RowList> {
+  package func read(_ range: RowRange, with client: inout LightClient) throws -> Certified<RowList>
+  {
     try client.follow(lineage)
     try client.verify(certificate)
     let summary = certificate.summary
@@ -97,7 +98,7 @@ public struct RowProof: Equatable, Sendable, CodableAsBytes {
     guard try !rows.keys.isEmpty || state.listsTable(of: range) == true else {
       throw AbortError.noTable(name: range.table)
     }
-    return Proved(content: rows, block: summary.sequence, time: summary.timestamp)
+    return Certified(content: rows, block: summary.sequence, time: summary.timestamp)
   }
 
   public func encode(to writer: inout ByteWriter) {
@@ -122,14 +123,14 @@ public struct RowProof: Equatable, Sendable, CodableAsBytes {
   }
 }
 
-/// What a ``RowProof`` shows.
-public struct Proved<Content: Sendable>: Sendable {
+/// What a ``MerkleProof`` shows.
+public struct Certified<Content: Sendable>: Sendable {
   public let content: Content
   /// The last block in the certified state, and its timestamp.
   public let block: SequenceNumber
   public let time: Timestamp
 
-  fileprivate func map<Other>(_ transform: (Content) throws -> Other) rethrows -> Proved<Other> {
-    Proved<Other>(content: try transform(content), block: block, time: time)
+  fileprivate func map<Other>(_ transform: (Content) throws -> Other) rethrows -> Certified<Other> {
+    Certified<Other>(content: try transform(content), block: block, time: time)
   }
 }

@@ -2,7 +2,7 @@ import Testing
 
 @testable import Witan
 
-struct ProvedRequestTests {
+struct EndorsedRequestTests {
   @Test(arguments: 0..<4, [false, true])
   func `a claim that one replica got is proposed when a quorum has proved it`(
     first: Int, isLossy: Bool

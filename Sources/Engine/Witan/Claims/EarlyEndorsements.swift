@@ -1,0 +1,23 @@
+/// Members' statements that they have proved a request, for requests that aren't in the mempool,
+/// typically because they haven't arrived yet. Only the latest ones from each member are kept.
+struct EarlyEndorsements: Sendable {
+  private static let limit = 256
+
+  private var endorsements: [ReplicaID: [SignedStatement]] = [:]
+
+  /// Stores an endorsement, and counts it against the limit of the member that sent it, not of its
+  /// signer. Otherwise a faulty member could displace a signer's new endorsements by relaying its
+  /// old ones.
+  mutating func add(
+    _ endorsement: SignedStatement, from sender: ReplicaID, among members: Membership
+  ) {
+    guard members.seat(of: sender) != nil else { return }
+    let limit = max(Self.limit, members.count)
+    endorsements[sender] = endorsements[sender, default: []].suffix(limit - 1) + [endorsement]
+  }
+
+  func all(for request: Digest, among members: Membership, in epoch: Epoch) -> [SignedStatement] {
+    members.members.lazy.flatMap { endorsements[$0.id] ?? [] }
+      .filter { $0.statement.digest == request && $0.statement.epoch == epoch }
+  }
+}
