@@ -5,7 +5,7 @@ extension Draw {
   /// Draws a scenario, and runs it under all checkers. A violation fails the property, whose report then has
   /// the shrunk scenario as text.
   @discardableResult
-  public mutating func trial(of scenarios: Generator<Scenario>) throws -> Trial {
+  public mutating func requireNoViolation(in scenarios: Generator<Scenario>) throws -> Trial {
     let scenario = try self(scenarios)
     let result = try Trial(of: scenario, endsIfUnsafe: true)
     guard let violation = result.verdict else { return result }

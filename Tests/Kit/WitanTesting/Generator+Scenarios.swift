@@ -3,7 +3,7 @@ extension Generator where Value == Scenario {
   ///
   /// ```swift
   /// property { draw in
-  ///   try draw.trial(of: .scenarios(replicas: 10, faulty: 3, loss: 0...0.2))
+  ///   try draw.requireNoViolation(in: .scenarios(replicas: 10, faulty: 3, loss: 0...0.2))
   /// }
   /// ```
   ///

@@ -36,7 +36,7 @@ import WitanSimulation
   @Test(.cases(100)) func `all requests are executed, and correct members converge`() {
     property { draw in
       // A trial demands that, unless its faults have destroyed the quorum.
-      let trial = try draw.trial(of: .scenarios(in: .builtIn))
+      let trial = try draw.requireNoViolation(in: .scenarios(in: .builtIn))
       draw.coverFaults(of: trial)
       for milestone in [Milestone.compactProposal, .claimProved, .overBudget, .rolledBack, .alarm] {
         draw.cover(atLeast: 0.1, milestone.rawValue, when: trial.reached.contains(milestone))
@@ -47,7 +47,7 @@ import WitanSimulation
 
   @Test(.cases(12)) func `the reference consortium serves its clients`() {
     property { draw in
-      let trial = try draw.trial(of: .scenarios(.consortium))
+      let trial = try draw.requireNoViolation(in: .scenarios(.consortium))
       #expect(trial.reached.contains(.settled))
       draw.cover(atLeast: 0.3, "a claim was proved", when: trial.reached.contains(.claimProved))
       draw.cover(atLeast: 0.3, "the view changed", when: trial.reached.contains(.viewOpened))

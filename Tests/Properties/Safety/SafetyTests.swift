@@ -40,7 +40,7 @@ import WitanProofs
     property { draw in
       // A case with ten replicas costs six times as much as one with four.
       let replicas = try draw("replicas", .frequency((3, .constant(4)), (1, .evenly(in: 5...10))))
-      let trial = try draw.trial(of: .scenarios(.byzantine, replicas: replicas))
+      let trial = try draw.requireNoViolation(in: .scenarios(.byzantine, replicas: replicas))
       let convicted = Set(trial.run.evidence.map(\.culprit))
       #expect(convicted.isSubset(of: trial.run.culprits.map(\.name)))
 
@@ -51,7 +51,7 @@ import WitanProofs
 
   @Test(.cases(12)) func `the members of the reference consortium agree`() {
     property { draw in
-      let trial = try draw.trial(of: .scenarios(.consortium))
+      let trial = try draw.requireNoViolation(in: .scenarios(.consortium))
       #expect(Set(trial.run.evidence.map(\.culprit)).isSubset(of: trial.run.culprits.map(\.name)))
       draw.cover(
         atLeast: 0.2, "a Byzantine replica acted", when: trial.reached.contains(.byzantineAct))
@@ -65,7 +65,8 @@ import WitanProofs
       let replicas = try draw("replicas", .frequency((2, .constant(7)), (1, .evenly(in: 4...10))))
       let faulty = try draw("Byzantine replicas", .evenly(in: 0...(replicas - 1) / 3))
       let scenarios = Generator.scenarios(replicas: replicas, faulty: faulty)
-      let trial = try draw.trial(of: scenarios.filter { $0.features.contains(.rivalLocks) })
+      let trial = try draw.requireNoViolation(
+        in: scenarios.filter { $0.features.contains(.rivalLocks) })
       draw.cover(
         atLeast: 0.3, "a leader chose between rival locks",
         when: trial.reached.contains(.rivalLocks))
@@ -80,7 +81,7 @@ import WitanProofs
   func `each replica proves the claims of a block with Z3 before the block is decided`() {
     property { draw in
       let block = try draw(.proofBlocks())
-      let trial = try draw.trial(of: .scenarios(replicas: 4, in: .proving(block)))
+      let trial = try draw.requireNoViolation(in: .scenarios(replicas: 4, in: .proving(block)))
       let decided = Set(trial.blocks.flatMap { ProofBlock($0.block, of: ClaimLog()).claims })
       draw.cover(atLeast: 0.5, "Z3 checked all claims", when: decided.isSuperset(of: block.claims))
       #expect(decided.allSatisfy { $0.solveInThisProcess().isProved })

@@ -29,7 +29,8 @@ struct ScenarioSpaceTests {
   @Test func `a failing property reports a shrunk scenario`() {
     let text = "blocks 2\nduplicate 0.1\nadversary twins on 0,1"
     let report = examine { draw in
-      try draw.trial(of: Generator { _ in try Scenario(parsing: text, in: Catalogue()) })
+      try draw.requireNoViolation(
+        in: Generator { _ in try Scenario(parsing: text, in: Catalogue()) })
     }
     let shrunk = "\(report)".split(separator: "scenario, for").dropFirst().first
     #expect(
