@@ -12,7 +12,7 @@ import Witan
 ///
 /// Use one client from any number of tasks: their calls share requests. Calls throw the
 /// application's own error, `AbortError`, or `ClientError`. `Documentation/Build/Clients.md`
-/// explains order, time-outs and cancellation.
+/// explains order, timeouts and cancellation.
 public final class ApplicationClient<App: ReplicatedApplication>: Sendable {
   /// The number of clients whose calls a node has room for on one connection.
   public static var sharingLimit: Int { 64 }
@@ -54,7 +54,7 @@ public final class ApplicationClient<App: ReplicatedApplication>: Sendable {
   ///
   /// `sign` returns the 64 bytes of a message's Ed25519 signature. It is called on the client's own
   /// thread for each request and query, and may block. If it throws, all calls in progress throw
-  /// its error. As after a time-out, a command that was signed before may still be executed.
+  /// its error. As after a timeout, a command that was signed before may still be executed.
   public convenience init(
     genesis: Genesis, from checkpoint: TrustedCheckpoint? = nil, peers: [ReplicaID: Address],
     key: PublicKey, timeout: Duration = .seconds(120), settings: ClientSettings = ClientSettings(),
@@ -160,7 +160,7 @@ public final class ApplicationClient<App: ReplicatedApplication>: Sendable {
   /// The number of this client's commands that have no result yet, and the time for which the oldest
   /// has waited. A read counts only if it has to go through a request.
   ///
-  /// Commands wait in the client for as long as their time-out allows, and no node sees them there.
+  /// Commands wait in the client for as long as their timeout allows, and no node sees them there.
   /// A server should refuse new work while the wait is longer than its own users accept.
   public var backlog: (calls: Int, longestWait: Duration) {
     let (calls, since) = driver.backlog.withLock { $0 }

@@ -11,7 +11,7 @@ import WitanText
 /// `Floods [PATTERN…]`: a member, a stranger and a permitted client send each kind of frame to real nodes, at
 /// its greatest cost. With patterns, only the attacks whose names contain one of them run, such as `member/status`.
 ///
-/// All calls of a light client must succeed within the default time-out, the administrators must get
+/// All calls of a light client must succeed within the default timeout, the administrators must get
 /// through, and no node may exceed 512 MiB.
 @main
 struct Floods {

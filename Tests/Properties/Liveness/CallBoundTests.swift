@@ -17,7 +17,7 @@ extension LivenessTests {
         break
       }
       let longest = patient.map(\.time).max() ?? 0
-      draw.cover(atLeast: 0.5, "a time-out allowed for the bound", when: !patient.isEmpty)
+      draw.cover(atLeast: 0.5, "a timeout allowed for the bound", when: !patient.isEmpty)
       draw.cover(
         atLeast: 0.2, "a call took longer than a turn",
         when: longest > attack.scenario.viewTimeout * 4)
@@ -97,7 +97,8 @@ private struct Attack {
     longestRun = UInt64(leaders.split { !chosen.contains($0) }.map(\.count).max() ?? 0)
 
     // A block can cost its own budget, which is twice a request's, and one more request. It takes up
-    // to half of the view time-out, but not so long that no call's time-out would allow for the bound.
+    // to half of the view timeout, but not so long that no call's timeout would allow for the
+    // bound.
     let budget: UInt64 = draw.integer(in: 5...13)
     scenario.budget = budget
     var unit = scenario.viewTimeout / (3 * budget * (draw.pick([2, 3, 5, 10, 30, 500]) ?? 2))

@@ -64,7 +64,7 @@ import WitanSimulation
       scenario.seed = 1 + draw.choice(upTo: 999_999)
       let censors = draw.integer(in: 1...(scenario.replicas - 1) / 3)
       scenario.adversaries = [AdversaryRole("censoring-leader", machines: NodeSet(0..<censors))]
-      // A turn lasts four time-outs. One more is for the change of leader, and one for the write.
+      // A turn lasts four timeouts. One more is for the change of leader, and one for the write.
       let bound = scenario.viewTimeout * UInt64(5 * censors + 1)
       scenario.blocks = 1_000
       scenario.limit = bound + .seconds(1)

@@ -6,7 +6,7 @@ import WitanTesting
 
 /// The promises of `Documentation/Reference/Consensus.md`, "Time", about members that are down.
 extension LivenessTests {
-  @Test(.cases(6)) func `a member that has been silent costs one message delay, and no time-out`() {
+  @Test(.cases(6)) func `a member that has been silent costs one message delay, and no timeout`() {
     property { draw in
       var scenario = Scenario()
       scenario.seed = 1 + draw.choice(upTo: 999_999)
@@ -69,7 +69,7 @@ extension LivenessTests {
 
   /// Each correct member hears one of the others only every eight seconds, and so lists it as
   /// unheard. The faulty member never votes, and helps each view change along. If that were enough to
-  /// skip a leader, the views would change faster than the time-out could grow.
+  /// skip a leader, the views would change faster than the timeout could grow.
   @Test func `a ring of slow links doesn't make the members race through the views`() throws {
     var scenario = Scenario()
     scenario.adversaries = ["withheld-votes", "false-unheard", "view-change-storm"].map {

@@ -24,7 +24,7 @@ extension LedgerCommand {
     try network.expect(LedgerApplication.self)
     let submitter = try options.subject.map { try PublicKey(argument: $0, of: "KEY") }
     let client = try network.client(of: Ledger.Rules.self)
-    /// The time-out applies to each batch, because a ledger may have any number of claims.
+    /// The timeout applies to each batch, because a ledger may have any number of claims.
     func records(_ key: (Digest) -> StateKey) throws -> [(key: StateKey, value: Record)] {
       var records: [(key: StateKey, value: Record)] = []
       // The keys of one case begin with what those of two very different digests have in common.

@@ -115,7 +115,7 @@ package struct LoadTest: Sendable {
         for number in 0..<clients.count * options.tasks {
           group.addTask { await use(clients[number / options.tasks], number, until: end) }
         }
-        // Requests that are open at the end are given up after the time-out.
+        // Requests that are open at the end are given up after the timeout.
         group.addTask {
           try? await Task.sleep(for: .microseconds((duration + network.timeout).rawValue))
           return nil

@@ -66,7 +66,7 @@ public struct Ruling: Hashable, Sendable {
   }
 
   /// Whether the same solver would reach the same ruling again. A crash, a lack of memory, a
-  /// time-out or an unavailable solver depends on the machine's condition at the time.
+  /// timeout or an unavailable solver depends on the machine's condition at the time.
   public var isReproducible: Bool {
     guard case .rejected(let reason) = outcome else { return true }
     switch reason {

@@ -134,7 +134,7 @@ struct CallQueue: Sendable {
     }
     if calls.first?.timeout != nil {
       // A request without a reply was given up or refused, so its duration says nothing about how
-      // long it takes to execute. If it counted as fast, requests would grow with each time-out.
+      // long it takes to execute. If it counted as fast, requests would grow with each timeout.
       let timely =
         reply == nil ? calls.count / 2 : batchSize(after: calls.count, in: now - sentAt)
       limit = min(limit, max(2, timely))
@@ -146,7 +146,7 @@ struct CallQueue: Sendable {
   /// the last request took `span` for `count` calls.
   ///
   /// Without this limit, each request under overload would collect more calls than the last, until
-  /// none ends before its time-out. A long request also delays other clients, because their
+  /// none ends before its timeout. A long request also delays other clients, because their
   /// requests can't run in the middle of it.
   private mutating func batchSize(after count: Int, in span: Micros) -> Int {
     // Even the smallest request takes some time, for example for round trips. Keep the target at

@@ -15,7 +15,7 @@
 //    (replies to a request), `Attestations` (answers from checkpoints), `ReportedProgress` (the
 //    network's latest block).
 // 4. Batching, timers and flow control: `CallQueue` (packs calls into requests), `Deadlines`
-//    (timers of calls), `ClientPacing` (retransmission time-outs), `Deliveries` (back-off from busy
+//    (timers of calls), `ClientPacing` (retransmission timeouts), `Deliveries` (back-off from busy
 //    members), `SendWindow` (limits the bytes in flight), `NodeChoice` (for a client that calls
 //    through one node).
 // 5. Offline verification: `LightClient` (follows the members, checks certificates), `Receipt`
@@ -110,7 +110,7 @@ public struct ClientEngine: Sendable {
   package var isHeldBack = false
 
   private var timeouts = Deadlines()
-  /// For each command with a time-out, the time after which its result would probably arrive too
+  /// For each command with a timeout, the time after which its result would probably arrive too
   /// late. A command that is still unsent then is cancelled; one that was sent is marked as late.
   private var lastChances = Deadlines()
   private var pauses = Deadlines()
@@ -234,8 +234,8 @@ public struct ClientEngine: Sendable {
   /// Sends the present request again to the members that refused it as busy, once the back-off has
   /// ended.
   ///
-  /// If a quorum is busy, one of the request's calls is close to its time-out, and all of them have
-  /// time-outs, this cancels all its calls instead, because a signed request can't be split. That
+  /// If a quorum is busy, one of the request's calls is close to its timeout, and all of them have
+  /// timeouts, this cancels all its calls instead, because a signed request can't be split. That
   /// makes room for later calls. Otherwise an overloaded network would mostly execute calls whose
   /// callers have already given up.
   private mutating func resendRefusedRequest() {

@@ -1,4 +1,4 @@
-/// Computes a client's retransmission time-out: a multiple of the measured response time (RFC
+/// Computes a client's retransmission timeout: a multiple of the measured response time (RFC
 /// 6298), doubled with each repetition.
 struct ClientPacing: Sendable {
   private let options: ClientSettings

@@ -143,7 +143,7 @@ extension ClientSession {
     guard let index = reads.firstIndex(where: { $0.query.digest == answer.body.query }) else {
       // The read has already ended, but its answer may still reveal a change of members, so follow
       // its lineage. If the network has become slower, all answers arrive late like this. The
-      // time-outs adapt only to replies of the present members, so the session must be able to
+      // timeouts adapt only to replies of the present members, so the session must be able to
       // learn those members from a late answer.
       if verifyAndAdoptLineage(of: answer, into: &effects) { adoptLatestMembers(into: &effects) }
       return
@@ -232,7 +232,7 @@ extension ClientSession {
   /// Once a quorum has answered a fast read without agreeing, this asks the members that answered
   /// from an older block again, a limited number of times. Under load, replicas differ for a moment
   /// after each block, so their next answers may agree. Waiting for the silent members instead
-  /// could take a whole time-out, because they may be down.
+  /// could take a whole timeout, because they may be down.
   private mutating func resendQueryToLaggingMembers(
     after answer: Answer, readAt index: Int, heard: VotingPower, into effects: inout [Effect]
   ) {
@@ -276,7 +276,7 @@ extension ClientSession {
     let answered = answers.takeAnswered()
     if now >= answers.repeatsAt {
       effects.append(.askAll(reads[index].query))
-      // Wait at least the initial time-out before asking all members again. The adaptive time-out
+      // Wait at least the initial timeout before asking all members again. The adaptive timeout
       // is measured on requests, and a long answer may take more time than a reply.
       answers.repeatsAt = now + max(Micros(options.timeout), pacing.backoff(after: 0))
     } else {
@@ -334,7 +334,7 @@ extension ClientSession {
     if reads[index].unasked.isEmpty {
       // Each read starts with a different member, to spread the load. Members that were recently
       // slow come last. Faulty members with little voting power may be the majority by number, and
-      // each of them could otherwise cost the read a time-out.
+      // each of them could otherwise cost the read a timeout.
       let all = members.members.map(\.id)
       let first = Int(reads[index].query.number % count)
       let order = all[first...] + all[..<first]
@@ -413,7 +413,7 @@ extension ClientSession {
 
   private static let silenceBeforeFollowing = Micros.seconds(5)
 
-  /// After a time-out, asks a member for later epochs if no quorum has answered for a while. The
+  /// After a timeout, asks a member for later epochs if no quorum has answered for a while. The
   /// silence may mean that the known members have left, or that they ignore the request because a
   /// new epoch has lowered the size limit.
   ///

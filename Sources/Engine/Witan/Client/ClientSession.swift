@@ -149,7 +149,7 @@ package struct ClientSession: Sendable {
     }
   }
 
-  /// The time of the next time-out.
+  /// The time of the next timeout.
   package var timerDue: Micros? { reads.reduce(repeatsAt) { min($0 ?? $1.deadline, $1.deadline) } }
 
   /// Handles an input, and appends the resulting effects. `now` is a monotonic clock. It also

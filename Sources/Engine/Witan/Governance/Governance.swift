@@ -444,14 +444,14 @@ public struct Governance: Hashable, Codable, Sendable {
     guard new.requestLifetime >= parameters.requestLifetime else {
       throw RefusedChangeError("session-horizon must grow as much as window")
     }
-    // Enforce lower bounds. With smaller requests or shorter time-outs, the network might be unable
+    // Enforce lower bounds. With smaller requests or shorter timeouts, the network might be unable
     // to agree on the change that corrects the mistake.
     guard new.requestByteLimit >= min(base.requestByteLimit, Self.leastByteLimit),
       new.maximumViewTimeout >= min(base.maximumViewTimeout, .seconds(10))
     else {
       throw RefusedChangeError("requests need at least 4 KiB, and maximum-view-timeout 10 s")
     }
-    // Enforce upper bounds. With a larger window or longer time-outs, the change that corrects the
+    // Enforce upper bounds. With a larger window or longer timeouts, the change that corrects the
     // mistake would take hours.
     guard new.window <= max(base.window, 4_096),
       new.viewTimeout <= max(base.viewTimeout, .minutes(1)),

@@ -86,7 +86,7 @@ public enum Suspicion: Hashable, Sendable, CustomStringConvertible {
   case broke(MessageError)
   /// The next view didn't open in time.
   case viewNeverOpened
-  /// A quorum hasn't heard from the leader for longer than a time-out, so its view is skipped.
+  /// A quorum hasn't heard from the leader for longer than a timeout, so its view is skipped.
   case silentLeader
   /// Members with more than f voting power, and so at least one correct member, asked for a later
   /// view.

@@ -87,7 +87,7 @@ struct Demand: Equatable, Sendable {
   var lastEmptyBlock: SequenceNumber = 0
   /// An estimate of the time that the leader may need for its own work: the longest time that this
   /// replica took to admit an overdue request, to execute its last block, or to save its last
-  /// checkpoint. It extends the view time-out.
+  /// checkpoint. It extends the view timeout.
   var validationTime: Micros = 0
 
   init() {}

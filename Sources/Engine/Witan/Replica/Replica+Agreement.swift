@@ -366,7 +366,7 @@ extension Replica {
       let sealed = Sealed(signed: signed, body: block)
       effects.report(.accepted(sequence, digest, view))
       effects.append(.send(.prePrepare(sealed), to: nil))
-      // Time-outs start when the proposal is sent.
+      // Timeouts start when the proposal is sent.
       window[sequence].proposal?.acceptedAt = now
     } else {
       let prepare = sign(.prepare, view: view, sequence: sequence, digest: digest)

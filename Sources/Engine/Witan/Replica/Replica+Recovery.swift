@@ -123,7 +123,7 @@ extension Replica {
     at sequence: SequenceNumber, into effects: inout Effects
   ) {
     guard let seat = ownSeat, let digest = window[sequence].proposedDigest else { return }
-    // The journal records no times, so the time-out for this proposal starts again. A leader marks
+    // The journal records no times, so the timeout for this proposal starts again. A leader marks
     // its own proposal as sent, and repeats it only when a backup asks for it.
     let now = now
     let isLeader = isLeader

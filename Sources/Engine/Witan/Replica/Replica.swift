@@ -15,7 +15,7 @@
 // 3. Checkpoints: `Replica+Checkpoints` (votes and garbage collection), `CheckpointBook` (their
 //    data), `Lineage` (certified changes of members).
 // 4. Replacing leaders: `Replica+Leader` (when to ask for a view change), `Pacemaker` (the lengths
-//    of time-outs), `TimerTable` (the running timers), and then the folder `ViewChange`.
+//    of timeouts), `TimerTable` (the running timers), and then the folder `ViewChange`.
 // 5. Early and lost messages: `Replica+EarlyMessages` and `EarlyMessages` (buffering),
 //    `Replica+Status` and `StatusRounds` (retransmission), `Replica+Blocks` (fetching blocks),
 //    `PeerAllowances` (rate limits), `Replica+Standing` (the health of peers).
@@ -281,7 +281,7 @@ public struct Replica: Sendable {
   package var gatheredEvidence: [Evidence] { evidence.evidence }
   /// The time that a request, or the opening of a view, may take at present.
   package var viewTimeout: Micros { pacemaker.viewTimeout }
-  /// The number of times that the view time-out is currently doubled.
+  /// The number of times that the view timeout is currently doubled.
   package var backoff: UInt64 { pacemaker.backoff }
   /// The current length of a turn: the time for which a leader may lead before it is replaced.
   package var turn: Micros { pacemaker.turn }

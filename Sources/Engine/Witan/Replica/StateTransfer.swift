@@ -72,16 +72,16 @@ struct StateTransfer: Sendable {
   /// first `breadth` queries, which cover all of a small state. Nil once it fails to answer.
   private var source: ReplicaID?
   private var askedOfSource = 0
-  /// The number of successive time-outs without a chunk. Each one doubles the time to wait. With a
-  /// constant time-out, a slow link's answers would always arrive after their queries had expired.
+  /// The number of successive timeouts without a chunk. Each one doubles the time to wait. With a
+  /// constant timeout, a slow link's answers would always arrive after their queries had expired.
   private var timeouts: UInt64 = 0
   /// Whether a query for the current target has timed out. `timeouts` alone doesn't show that,
   /// because it carries over from earlier targets.
   private var isTried = false
-  /// The maximum number of doublings of the time-out. It is assumed that no network is more than a
+  /// The maximum number of doublings of the timeout. It is assumed that no network is more than a
   /// thousand times slower than measured.
   private static let timeoutLimit: UInt64 = 10
-  /// A moving average of the time that chunks took to arrive. The time-out is at least twice this
+  /// A moving average of the time that chunks took to arrive. The timeout is at least twice this
   /// value. Peers that answer as late as possible can at most double it while others answer in
   /// time.
   private var took: Micros = 0
@@ -93,18 +93,18 @@ struct StateTransfer: Sendable {
   /// The number of successive unanswered queries after which a peer is assumed not to have the
   /// target state. Random loss can't explain that many.
   private static let unansweredLimit = 16
-  /// The number of successive time-outs after which even a transfer that is well under way may be
+  /// The number of successive timeouts after which even a transfer that is well under way may be
   /// given up for another state.
   private static let hopeless: UInt64 = 6
 
-  /// The number of successive time-outs after which the transfer counts as stalled, and peers are
-  /// probed with a small query for the state's root page. During an outage the time-out keeps
+  /// The number of successive timeouts after which the transfer counts as stalled, and peers are
+  /// probed with a small query for the state's root page. During an outage the timeout keeps
   /// doubling, and an answer to a probe resets it as soon as the network is back.
   private static let stalled: UInt64 = 4
   private var probes = 0
   private var probedAt: Micros = 0
   /// The peers that have answered a probe since the last chunk arrived. Each peer can reset the
-  /// time-out only once, so that answering only probes can't keep it short.
+  /// timeout only once, so that answering only probes can't keep it short.
   private var probed: Set<ReplicaID> = []
   /// The peers that were sent a probe, and may get one more for a later state that they offer: see
   /// `redirectProbe(of:to:)`.
@@ -131,7 +131,7 @@ struct StateTransfer: Sendable {
   }
 
   /// Chooses an offered state to fetch instead of the current target, weighting the offers by the
-  /// voting power of their peers. If the first offer after a time-out were taken, a faulty peer
+  /// voting power of their peers. If the first offer after a timeout were taken, a faulty peer
   /// could win every time by sending offers continuously, and then never serve a state.
   mutating func nextOffer(among peers: [Peer], where isUseful: (Position) -> Bool) -> (
     peer: ReplicaID, target: Position
@@ -194,10 +194,10 @@ struct StateTransfer: Sendable {
   }
 
   /// Whether the transfer should give up its target for another state. That is the case after too
-  /// many time-outs, or if the peers that may still serve the target have at most f voting power.
+  /// many timeouts, or if the peers that may still serve the target have at most f voting power.
   /// They could all be faulty, and keep this replica waiting for ever.
   func isAbandoned(by members: Membership, but own: ReplicaID) -> Bool {
-    // If only a few chunks have arrived, little is lost by switching, so one time-out is enough.
+    // If only a few chunks have arrived, little is lost by switching, so one timeout is enough.
     // Never switch before a query for this target has timed out, though: a faulty peer that keeps
     // offering other states could otherwise restart the transfer for ever.
     let isBegun = arrived > Self.breadth
@@ -254,7 +254,7 @@ struct StateTransfer: Sendable {
   }
 
   /// If the transfer is stalled and a probe is due, returns a query for the target's root page and
-  /// the peer to send it to. An answer resets the backed-off time-out.
+  /// the peer to send it to. An answer resets the backed-off timeout.
   mutating func nextProbe(
     peers: [Peer], knownEpoch: Epoch, now: Micros, timeout: Micros
   ) -> (StateQuery, ReplicaID)? {
@@ -271,10 +271,10 @@ struct StateTransfer: Sendable {
 
   /// Returns the root page for a new probe, if a probed peer has answered by offering a later
   /// state. In a busy network, peers discard the target state during a long stall. Probes for its
-  /// root would then never be answered, and the time-out would never be reset.
+  /// root would then never be answered, and the timeout would never be reset.
   mutating func redirectProbe(of peer: ReplicaID, to offer: Position) -> Digest? {
     // Don't redirect if many chunks have already arrived. Such a transfer is given up only after
-    // several time-outs in a row, and an answered probe would reset that count.
+    // several timeouts in a row, and an answered probe would reset that count.
     guard timeouts >= Self.stalled, arrived <= Self.breadth, let target, offer.low > target.low,
       mayRedirect.remove(peer) != nil
     else { return nil }
@@ -339,7 +339,7 @@ struct StateTransfer: Sendable {
     }
     // Don't measure the answers of `source`, the peer that gets all the first queries. As the only
     // peer that is asked, it could answer a little later each time, and so keep raising the
-    // time-out.
+    // timeout.
     if peer != source {
       let span = min(now - request.askedAt, Self.tookLimit)
       took = took == 0 ? span : (took * 3 + span) / 4

@@ -5,7 +5,7 @@ public struct Moment: Hashable, Sendable {
   /// The time of day, for the timestamps of blocks.
   public var timeOfDay: Timestamp
 
-  /// `uptime` is the time since any fixed instant, by a monotonic clock. Time-outs use it.
+  /// `uptime` is the time since any fixed instant, by a monotonic clock. Timeouts use it.
   public init(uptime: Duration, timeOfDay: Timestamp) {
     self.init(Micros(uptime), timeOfDay: timeOfDay)
   }

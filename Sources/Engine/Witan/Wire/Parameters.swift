@@ -25,12 +25,12 @@ public struct Parameters: Hashable, Sendable, Canonical {
   /// The maximum number of sequences for which a request is valid. The default lasts a day at 200
   /// blocks a second, which leaves time to sign a request offline.
   public var sessionHorizon: UInt64 = 1 << 24
-  /// The view time-out until round trips are measured. A leader's turn, after which it is replaced
+  /// The view timeout until round trips are measured. A leader's turn, after which it is replaced
   /// even if it works well, is four times as long.
   public var viewTimeout: Duration = .seconds(2)
-  /// The minimum view time-out.
+  /// The minimum view timeout.
   public var minimumViewTimeout: Duration = .milliseconds(200)
-  /// The maximum view time-out, however slow the network is and however many views have failed.
+  /// The maximum view timeout, however slow the network is and however many views have failed.
   public var maximumViewTimeout: Duration = .seconds(120)
   /// The longest time for which a leader gathers requests into a batch while its previous block is
   /// undecided. In an idle network, the leader proposes without this delay.
@@ -70,7 +70,7 @@ public struct Parameters: Hashable, Sendable, Canonical {
   public static let latestProtocolVersion: UInt32 = 1
 
   /// The time for which a member leads before the view changes, unless the network is so slow that
-  /// two view time-outs are longer.
+  /// two view timeouts are longer.
   public var turn: Duration { viewTimeout * 4 }
 
   /// The nominal size of the window in bytes: a full block for each sequence between the

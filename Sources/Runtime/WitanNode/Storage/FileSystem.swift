@@ -57,7 +57,7 @@ package protocol OpenFile: ReadableFile, Sendable {
   func reserve(_ range: Range<Int>) throws
   /// Makes the bytes and the size durable. Don't try again after an error.
   func sync() throws
-  /// Closing a deleted file frees its space, which can take longer than a view time-out.
+  /// Closing a deleted file frees its space, which can take longer than a view timeout.
   func closeInBackground()
 }
 

@@ -145,7 +145,7 @@ package struct ClientOptions: Sendable {
     through == nil ? .direct(peers) : .through(peers, as: Signer(key))
   }
 
-  /// Waits for an asynchronous operation. A signal or the time-out cancels it.
+  /// Waits for an asynchronous operation. A signal or the timeout cancels it.
   package func wait<Value: Sendable>(
     _ body: @escaping @Sendable () async throws -> Value
   ) throws -> Value {

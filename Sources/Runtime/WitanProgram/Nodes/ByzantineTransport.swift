@@ -7,7 +7,7 @@ import WitanNode
 package enum NodeAdversary: String, CaseIterable, Sendable {
   /// It receives everything and sends nothing.
   case silent
-  /// It sends everything 150 ms late: just within the shortest time-out.
+  /// It sends everything 150 ms late: just within the shortest timeout.
   case slow = "slow-leader"
   /// It ignores half of the replicas.
   case partial = "selective-sends"

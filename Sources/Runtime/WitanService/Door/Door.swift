@@ -283,7 +283,7 @@ final class Door<App: ReplicatedApplication>: AnyDoor {
   }
 
   /// A read after a cursor waits until the cursor's block is certified. With a cursor of another
-  /// network, that would take the client's whole time-out, and look like an outage.
+  /// network, that would take the client's whole timeout, and look like an outage.
   private func requireReached(
     _ block: SequenceNumber, for user: User, with client: ApplicationClient<App>
   ) async throws {

@@ -33,7 +33,7 @@ package final class Connection {
   }
 
   /// Whether the other machine has stopped acknowledging what is sent. A slow link doesn't count,
-  /// because the system adapts its time-out to it.
+  /// because the system adapts its timeout to it.
   var isStalled: Bool { !isClosed && witan_is_stalled(socket) }
 
   /// The memory of incomplete and of unsent frames.

@@ -18,7 +18,7 @@ package enum Feature: String, CaseIterable, Sendable {
   /// Short epochs.
   case epochs
   case reconfiguration
-  /// Short initial time-outs.
+  /// Short initial timeouts.
   case shortViewTimeout = "short-view-timeout"
   /// Few requests in a block.
   case smallBatch = "small-batch"
@@ -135,7 +135,7 @@ package enum Feature: String, CaseIterable, Sendable {
   case upgrade
   /// Operators lose, mix up and restore the disks of any members.
   case mistake
-  /// Faults follow each other at the pace of the view time-out, and some kinds of message are lost.
+  /// Faults follow each other at the pace of the view timeout, and some kinds of message are lost.
   case episodes
   /// The network begins at a large height, view or time.
   case oldNetwork = "old-network"

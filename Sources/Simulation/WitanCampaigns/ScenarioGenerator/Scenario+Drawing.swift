@@ -183,7 +183,7 @@ struct ScenarioDraft {
   }
 
   /// The time to validate a request or block: often longer than agreement takes, but never enough
-  /// to exhaust the view time-out alone.
+  /// to exhaust the view timeout alone.
   mutating func drawValidationTimes(_ draw: inout Draw) {
     guard draw.chance(profile.share(of: .slowVerdicts)) else { return }
     let longest = min(scenario.viewTimeout / 2, .milliseconds(10 * draw.integer(in: 1...20)))

@@ -3,7 +3,7 @@ import WitanDraw
 import WitanSimulation
 
 extension ScenarioDraft {
-  /// About a view time-out, in milliseconds, once the replicas have measured their round trips.
+  /// About a view timeout, in milliseconds, once the replicas have measured their round trips.
   var pace: UInt64 { (Micros.milliseconds(200) + latency * 16).rawValue / 1_000 }
 
   /// Leaves one correct replica alone with the liars for a while. They help the others to move on,
@@ -28,7 +28,7 @@ extension ScenarioDraft {
     }
   }
 
-  /// Adds faults that follow each other, each about as long as a view time-out. Independent faults
+  /// Adds faults that follow each other, each about as long as a view timeout. Independent faults
   /// rarely leave a replica behind, or alone with a lock, just when the next one strikes.
   mutating func drawEpisodes(_ draw: inout Draw) {
     guard draw.chance(profile.share(of: .episodes)), !has(.rivalLocks), !hasFloods,

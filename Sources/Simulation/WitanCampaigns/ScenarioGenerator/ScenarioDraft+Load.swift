@@ -3,7 +3,7 @@ import WitanDraw
 import WitanSimulation
 
 extension ScenarioDraft {
-  /// Load for several turns. A turn costs as many blocks as fit into it, so the view time-out is
+  /// Load for several turns. A turn costs as many blocks as fit into it, so the view timeout is
   /// short, and fast networks, large clusters, expensive features and users' applications are left
   /// out.
   mutating func drawSustainedLoad(_ draw: inout Draw) {

@@ -67,7 +67,7 @@ package struct Arena: Sendable {
     }
     // Most runs are short, and those of four replicas try what doesn't depend on their number.
     scenario.blocks = scenario.replicas > 4 && draw.chance(0.8) ? 3 : 12
-    // Delays for a given number of replicas are those with the default view time-out.
+    // Delays for a given number of replicas are those with the default view timeout.
     if goal == .safety || replicas == nil { scenario.viewTimeout = .milliseconds(300) }
     if draw.chance(0.3) {
       scenario.checkpoint = 4

@@ -31,7 +31,7 @@ struct ReplicaView {
     var table = TextTable([
       .init("replica"), .init(""), .init("view", .right), .init("leader"),
       .init("executed", .right), .init("stable", .right), .init("waiting", .right),
-      .init("time-out", .right), .init("in progress"),
+      .init("timeout", .right), .init("in progress"),
     ])
     for machine in machines {
       let replica = cluster.replica(at: machine)
@@ -88,7 +88,7 @@ struct ReplicaView {
       .text("window", "#\(stable.next) to #\(stable.advanced(by: replica.parameters.window))"),
       Fact("waiting", .count(waiting), "waiting", waiting.counted("request")),
       Fact(
-        "viewTimeoutMillis", .millis(replica.viewTimeout), "time-out",
+        "viewTimeoutMillis", .millis(replica.viewTimeout), "timeout",
         Human.time(replica.viewTimeout)),
       Fact(
         "convicted", .strings(convicted), convicted.isEmpty ? nil : "convicted",

@@ -93,7 +93,7 @@ public enum Adversaries {
       "hoarder", "Holds its votes back, and sends all of them to one replica at a view change.",
       Hoarder()),
     Behaviour(
-      "slow-leader", "As leader, delays each proposal by 75% of the view time-out.",
+      "slow-leader", "As leader, delays each proposal by 75% of the view timeout.",
       tactic: .delay([.prePrepare], percent: 75)),
     Behaviour(
       "censoring-leader", "Never proposes requests of every second client.", tactic: .censor),

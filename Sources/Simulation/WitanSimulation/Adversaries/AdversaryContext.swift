@@ -52,7 +52,7 @@ public struct AdversaryContext: Sendable {
   public let lastBlock: Digest
   /// The replica's last stable checkpoint, or nil if it has none since the genesis.
   public internal(set) var stableCheckpoint: CheckpointCertificate?
-  /// The replica's current view time-out: how long it waits for progress before a view change.
+  /// The replica's current view timeout: how long it waits for progress before a view change.
   public let viewTimeout: Micros
   /// The machine that sent the incoming message. Set only during a call of `receives`.
   public internal(set) var sender: Int?

@@ -34,7 +34,7 @@ public struct Violation: Hashable, Sendable {
     case governance
     /// A replica sends blocks or states to a node that is no longer a member.
     case disclosure
-    /// A view time-out is longer than the message delays of the run justify.
+    /// A view timeout is longer than the message delays of the run justify.
     case timeout
     /// A queue, share or counter stays in use in an idle network.
     case leak

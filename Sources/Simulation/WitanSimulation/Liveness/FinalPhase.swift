@@ -17,7 +17,7 @@ struct FinalPhase {
   private(set) var members: [Int] = []
   let delay: Micros
   /// A generous time limit, for checks that may have to wait until the effects of earlier faults,
-  /// such as long time-outs, have passed.
+  /// such as long timeouts, have passed.
   let limit: Micros
   /// For each client, the tag (identifier) of the latest write that the final phase made it send.
   private var writes: [Int: UInt64] = [:]
@@ -27,8 +27,8 @@ struct FinalPhase {
   init(of run: consuming Run) {
     let parameters = run.cluster.parameters
     delay = Repair.messageDelay(in: run.cluster)
-    // Allow two views for each machine, with the longest time-out that the run can have reached:
-    // faults can't have raised a time-out far beyond their own duration. The extra minute is for
+    // Allow two views for each machine, with the longest timeout that the run can have reached:
+    // faults can't have raised a timeout far beyond their own duration. The extra minute is for
     // clients, which repeat a request within half a minute, and may have to sign it again.
     let raised = min(Micros(parameters.maximumViewTimeout), run.cluster.now)
     let view = Micros(parameters.turn) + raised + delay * 32
@@ -183,15 +183,15 @@ struct FinalPhase {
     return nil
   }
 
-  // MARK: Time-outs
+  // MARK: Timeouts
 
-  /// The longest view time-out expected on good links without back-off: the minimum plus eight
+  /// The longest view timeout expected on good links without back-off: the minimum plus eight
   /// round trips, doubled to allow for variation in the machines' processing time.
   private var normalTimeout: Micros {
     Micros(run.cluster.parameters.minimumViewTimeout) + delay * 32
   }
 
-  /// Demands that the view time-outs return to normal, in two steps. Within seconds, each member
+  /// Demands that the view timeouts return to normal, in two steps. Within seconds, each member
   /// must have measured its round trips again. Then, under load, the exponential back-off must
   /// shrink as leaders complete their turns without failure.
   private mutating func demandNormalTimeouts() throws {
@@ -199,7 +199,7 @@ struct FinalPhase {
     let normal = normalTimeout
     func excess(_ phase: Self, over bound: (Replica) -> Micros) -> String? {
       phase.members.lazy.map(phase.run.cluster.replica(at:)).first { $0.viewTimeout > bound($0) }
-        .map { "the time-out of \($0.id) doesn't return from \($0.viewTimeout) to normal" }
+        .map { "the timeout of \($0.id) doesn't return from \($0.viewTimeout) to normal" }
     }
     let laps = UInt64(1 + members.count / StatusBody.seatsAsked)
     try demand(within: .seconds(5) * laps + delay * 10) {
@@ -209,7 +209,7 @@ struct FinalPhase {
   }
 
   /// Crashes the leader of the latest open view, and demands that a write is executed within a few
-  /// time-outs. Does nothing if the remaining members wouldn't be a quorum.
+  /// timeouts. Does nothing if the remaining members wouldn't be a quorum.
   private mutating func demandPromptFailover() throws {
     let replicas = members.map(run.cluster.replica(at:)).filter { $0.phase == .active }
     guard let latest = replicas.max(by: { ($0.epoch, $0.view) < ($1.epoch, $1.view) }),

@@ -38,7 +38,7 @@ extension Run {
 
   /// Has a client whose call has ended make its next call, either now or after a pause.
   ///
-  /// A member with long time-outs may need a minute to catch up. On fast links, the others would
+  /// A member with long timeouts may need a minute to catch up. On fast links, the others would
   /// decide so many blocks meanwhile that simulating them would take hours. Once the others are
   /// `fullSpeedLead` blocks beyond the target, clients therefore pause for longer with each further
   /// block.
@@ -76,7 +76,7 @@ extension Run {
     guard var call = workload.nextCall(of: client, in: &self) else { return }
     if case .commands = call.kind, asked % 8 == 1 { call.needsReceipt = true }
     cursors.record(call, tag: asked)
-    // Give certified reads a time-out. Such a read waits for a certain block to be certified, which
+    // Give certified reads a timeout. Such a read waits for a certain block to be certified, which
     // may need a write that only this client would make.
     let limit = call.certifiedAfter == nil ? nil : Micros.milliseconds(500)
     cluster.ask(

@@ -115,7 +115,7 @@ struct StepChecker: Sendable {
 
   /// Records how long correct peers' answers to this machine's round-trip probes have waited in its
   /// inbox. The replica measures that wait as part of the round trip, so it justifies a longer
-  /// time-out.
+  /// timeout.
   private mutating func recordWaits(
     of frames: [Unchecked], at machine: inout Machine, on fabric: inout Fabric
   ) {
@@ -137,7 +137,7 @@ struct StepChecker: Sendable {
     fabric.report("it validates a block from the future", kind: .invalid, at: machine.index)
   }
 
-  /// Checks a machine's time-outs and the sizes of its waiting requests. This is skipped while the
+  /// Checks a machine's timeouts and the sizes of its waiting requests. This is skipped while the
   /// machine has unfinished tasks, because two things wait for a write to the journal: the report
   /// of a failed view, and the revision of the mempool when a view begins.
   func checkAfterTimer(_ machine: inout Machine, on fabric: inout Fabric) {

@@ -1,8 +1,8 @@
 import Witan
 
-/// Checks that a machine's time-outs are no longer than is justified by the delays that it has
+/// Checks that a machine's timeouts are no longer than is justified by the delays that it has
 /// experienced since it started. Delays caused by faulty members don't count, because they must not
-/// be able to lengthen a time-out.
+/// be able to lengthen a timeout.
 struct TimeoutRules: Sendable {
   /// The longest round trip to a correct peer. `longestTask` is the longest time that a write to
   /// the journal or the verification of frames has taken, including the wait for it.
@@ -10,7 +10,7 @@ struct TimeoutRules: Sendable {
   private var longestTask: Micros = 0
   private var taskStarts: [UInt32: Micros] = [:]
   /// The number of times that the machine has suspected a leader and left its view. Each justifies
-  /// one doubling of the time-out.
+  /// one doubling of the timeout.
   var suspicions: UInt64 = 0
 
   mutating func add(roundTrip: Micros) {
@@ -32,17 +32,17 @@ struct TimeoutRules: Sendable {
   /// The rule that a replica breaks, or nil.
   func problem(of replica: borrowing Replica) -> String? {
     if replica.backoff > suspicions {
-      return "its time-out has doubled \(replica.backoff) times in \(suspicions) failed views"
+      return "its timeout has doubled \(replica.backoff) times in \(suspicions) failed views"
     }
     if replica.turn > max(Micros(replica.parameters.viewTimeout) * 4, replica.viewTimeout * 2) {
       return "its turns last \(replica.turn)"
     }
     return allows(replica)
       ? nil
-      : "its time-out is \(replica.viewTimeout), although no round trip took more than \(longestRoundTrip)"
+      : "its timeout is \(replica.viewTimeout), although no round trip took more than \(longestRoundTrip)"
   }
 
-  /// Whether the replica's view time-out is justified. It may be the configured initial value, or
+  /// Whether the replica's view timeout is justified. It may be the configured initial value, or
   /// at most the minimum plus eight round trips, each with two of the longest tasks (a write and a
   /// verification). Back-off multiplies both. See `Documentation/Reference/Consensus.md`.
   private func allows(_ replica: borrowing Replica) -> Bool {

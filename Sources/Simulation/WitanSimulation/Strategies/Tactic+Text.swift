@@ -7,7 +7,7 @@ extension Tactic: CustomStringConvertible {
   package static let forms: [(usage: String, help: String)] = [
     ("omit KINDS", "don't send messages of these kinds"),
     ("ignore KINDS", "ignore incoming messages of these kinds"),
-    ("delay KINDS by 75%", "send these messages late, by this share of the view time-out"),
+    ("delay KINDS by 75%", "send these messages late, by this share of the view timeout"),
     ("alter KINDS to CHANGE", Alteration.allCases.map(\.rawValue).listed(by: "or")),
     ("equivocate KINDS", "send conflicting messages to half of the correct replicas"),
     ("forge KINDS", "change random fields of these messages, and sign them again"),
@@ -87,7 +87,7 @@ extension Tactic: CustomStringConvertible {
     return try words.value("a percentage") { (text) throws(WitanError) in
       guard text.hasSuffix("%") else {
         throw WitanError(
-          "isn't a percentage", remedy: "give a share of the view time-out, like 75%")
+          "isn't a percentage", remedy: "give a share of the view timeout, like 75%")
       }
       return try UInt64(parsing: String(text.dropLast()), in: 1...1_000)
     }

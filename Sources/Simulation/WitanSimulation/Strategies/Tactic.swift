@@ -9,7 +9,7 @@ package enum Tactic: Hashable, Sendable {
   /// Hides incoming messages of these kinds from the adversary's own replica. The coalition still
   /// learns them.
   case ignore(MessageKinds)
-  /// Sends messages of these kinds late, by a percentage of the replica's view time-out.
+  /// Sends messages of these kinds late, by a percentage of the replica's view timeout.
   case delay(MessageKinds, percent: UInt64)
   /// Changes one field of these messages, and signs them again.
   case alter(MessageKinds, Alteration)

@@ -92,7 +92,7 @@ void witan_tune(int socket, int silent_seconds) {
 
 bool witan_is_stalled(int socket) {
 #ifdef __APPLE__
-  // This system doesn't count the repetitions, but each one doubles the time-out.
+  // This system doesn't count the repetitions, but each one doubles the timeout.
   struct tcp_connection_info info = {0};
   getsockopt(socket, IPPROTO_TCP, TCP_CONNECTION_INFO, &info, &(socklen_t){sizeof info});
   return info.tcpi_snd_sbbytes > 0 && info.tcpi_rto >= 4 * (info.tcpi_srtt + 200);

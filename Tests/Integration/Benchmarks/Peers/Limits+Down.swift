@@ -60,7 +60,7 @@ extension Limits {
     var section = Section("While members are down")
     section.add(
       """
-      The first leader fails, together with its successors. The calls that meet this wait for the time-outs of those members: that is the *first
+      The first leader fails, together with its successors. The calls that meet this wait for the timeouts of those members: that is the *first
       pause*. The other columns are measured once the silence has been noticed. Simulated members each have their own machine, and get 100
       writes a second from 256 keys, or 20 if there are 16 members. The four real nodes share one machine, and get 200.
       """)

@@ -93,7 +93,7 @@ public struct RollupRules: Equatable, Sendable {
       return "approvals must be between 1 and the number of owners"
     }
     if minimumStake == 0 { return "the minimum stake must be above zero" }
-    if idleEpochs == 0 { return "time-out must be at least one epoch" }
+    if idleEpochs == 0 { return "timeout must be at least one epoch" }
     if slashShare > 10_000 { return "a share is at most 10000 basis points" }
     return nil
   }

@@ -104,7 +104,7 @@ void witan_ip_bytes(const void *address, uint8_t *bytes);
 /// These return sockets that never block. `port` receives the one that was bound.
 int witan_listen(witan_address address, uint16_t *port);
 int witan_accept(int listener, witan_address *peer);
-/// With a time-out, the socket blocks for up to that time instead.
+/// With a timeout, the socket blocks for up to that time instead.
 int witan_connect(witan_address address, int timeout_seconds);
 /// Sends without delay, and ends the connection if the peer acknowledges nothing for some time.
 void witan_tune(int socket, int silent_seconds);
@@ -114,7 +114,7 @@ bool witan_is_stalled(int socket);
 long witan_send(int socket, const void *_Nullable bytes, long count);
 void witan_shutdown(int socket);
 int witan_socketpair(int *ends);
-/// Returns 0 after the time-out.
+/// Returns 0 after the timeout.
 int witan_await_input(int socket, int milliseconds);
 
 /// Waits for many sockets on one thread. Others may change it and wake it meanwhile.

@@ -44,7 +44,7 @@ struct CatchingUpTests {
   }
 
   // Red if members are asked in turn, regardless of their power.
-  @Test("Many light members that serve no state cost few time-outs", arguments: 0..<8)
+  @Test("Many light members that serve no state cost few timeouts", arguments: 0..<8)
   func lightServers(firstCorrect: Int) throws {
     var weights = Array(repeating: UInt64(1), count: 41)
     for index in 0..<3 { weights[(firstCorrect * 5 + index) % 41] = 26 }

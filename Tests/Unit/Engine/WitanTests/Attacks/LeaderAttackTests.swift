@@ -99,7 +99,7 @@ struct LeaderAttackTests {
 
   /// Faulty members answer probes at once, and claim that they were sent when the machine started. One correct
   /// member is down, so that the others aren't a quorum without them.
-  @Test("Faulty members can't stretch the time-out", arguments: [4, 31], [false, true])
+  @Test("Faulty members can't stretch the timeout", arguments: [4, 31], [false, true])
   func falseRoundTrips(count: Int, lies: Bool) throws {
     let faulty = Set(0..<(count - 1) / 3)
     var cluster = try ManualCluster(

@@ -81,7 +81,7 @@ struct PositionTests {
     cluster.crash(0)
     cluster.delivers = { _ in true }
     for _ in 0..<500 where cluster[3].executed < 32 {
-      // r0 is first after each time-out.
+      // r0 is first after each timeout.
       cluster.elapse(.milliseconds(10), isConnected: false)
       for offer in offers { cluster.send(offer, to: 3) }
       cluster.run()

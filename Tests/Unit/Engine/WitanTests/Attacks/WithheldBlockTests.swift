@@ -77,7 +77,7 @@ struct WithheldBlockTests {
     }
     for index in 1...3 { cluster.suspectLeader(at: index) }
     cluster.elapse(.milliseconds(150))
-    #expect(cluster[3].view == 1 && cluster[3].phase == .active, "before the time-out")
+    #expect(cluster[3].view == 1 && cluster[3].phase == .active, "before the timeout")
     cluster.elapse(.seconds(1))
     #expect(cluster.haveExecuted(9, [1, 2, 3]))
   }

@@ -109,8 +109,8 @@ struct BlameFaults {
     #expect(cluster.views == [0, 0, 0, 0] && leaders.count == 1)
   }
 
-  // Red if view time-out doesn't grow with failed views.
-  @Test("F44: view time-out grows until a leader with a slow application succeeds")
+  // Red if view timeout doesn't grow with failed views.
+  @Test("F44: view timeout grows until a leader with a slow application succeeds")
   func f44BusyLeaders() throws {
     var cluster = try ManualCluster()
     cluster.withhold(.assemble)

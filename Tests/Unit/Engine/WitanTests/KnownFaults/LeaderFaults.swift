@@ -57,7 +57,7 @@ struct LeaderFaults {
     #expect(cluster.correct.allSatisfy { cluster.results(for: left, from: $0).count == 1 })
   }
 
-  // Red if a leader's own agreements set its view time-out.
+  // Red if a leader's own agreements set its view timeout.
   @Test("F45: a leader can't increase its own time by slow agreements")
   func f45LateVotes() throws {
     var cluster = try ManualCluster(faulty: [0]) {

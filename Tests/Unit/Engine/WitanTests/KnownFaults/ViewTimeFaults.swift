@@ -76,8 +76,8 @@ struct ViewTimeFaults {
     for index in 2...3 { #expect(cluster.due(.progress, at: index) != nil) }
   }
 
-  // Red if time-outs don't double the view time-out.
-  @Test("F22: view time-out doubles after failed views of more than f leaders")
+  // Red if timeouts don't double the view timeout.
+  @Test("F22: view timeout doubles after failed views of more than f leaders")
   func f22BacksOff() throws {
     var cluster = try ManualCluster(7, faulty: [0, 1, 2, 3, 4, 5])
     var spans: [Micros] = []
@@ -236,14 +236,14 @@ struct ViewTimeFaults {
     for index in [0, 2, 3] { try cluster.restart(index) }
     #expect(cluster.views == [1, 1, 1, 1])
     #expect(cluster.correct.allSatisfy { cluster[$0].phase == .active })
-    // The leader can't propose any more, and hands over without a time-out.
+    // The leader can't propose any more, and hands over without a timeout.
     try cluster.restart(1)
     cluster.run()
     #expect(cluster.views == [2, 2, 2, 2])
   }
 
-  // Red if a timer that was set with a long view time-out isn't shortened.
-  @Test("F22: running timers shrink with the view time-out")
+  // Red if a timer that was set with a long view timeout isn't shortened.
+  @Test("F22: running timers shrink with the view timeout")
   func f22TimersComeBackToo() throws {
     var cluster = try ManualCluster(faulty: [0, 1, 2])
     try cluster.submit(cluster.request(1))
@@ -266,7 +266,7 @@ struct ViewTimeFaults {
     #expect(cluster[3].phase == .active && cluster[3].view == 0)
   }
 
-  @Test func `F19: a restarted leader hands over without a time-out`() throws {
+  @Test func `F19: a restarted leader hands over without a timeout`() throws {
     var cluster = try ManualCluster()
     try cluster.execute(1)
     try cluster.restart(0)

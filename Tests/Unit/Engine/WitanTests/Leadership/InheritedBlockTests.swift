@@ -20,7 +20,7 @@ struct InheritedBlockTests {
 
 /// Seven members, of which the first two leaders are faulty. The leader r0 leaves blocks behind that
 /// only they can show to be prepared. Then r1 proposes those again, and has one decided just before
-/// each time-out. No message between correct members is lost.
+/// each timeout. No message between correct members is lost.
 private final class SlowDecisions: MessageForger {
   private struct Node: HostHarness {
     var host: Host

@@ -30,7 +30,7 @@ struct PacemakerTests {
   }
 
   @Test(
-    "The time-out follows the longest round trip that more than f members have reached",
+    "The timeout follows the longest round trip that more than f members have reached",
     arguments: [
       ([], 2_000, 100), ([40, 40, 40], 2_000, 100), ([0, 0, 0, 0], 200, 50),
       ([40, 40, 40, 40, 40, 40], 520, 80),
@@ -71,7 +71,7 @@ struct PacemakerTests {
     #expect(pacemaker.viewTimeout == .milliseconds(520))
   }
 
-  @Test("The time-out doubles and halves only with leaders of more than f voting power")
+  @Test("The timeout doubles and halves only with leaders of more than f voting power")
   mutating func backoff() {
     measure([40, 40, 40, 40])
     end([1, 2, 1, 2, 1, 2], isTimeout: true)
@@ -104,7 +104,7 @@ struct PacemakerTests {
   }
 
   // Red if a faulty member that answers probes, and doesn't vote, can undo each doubling.
-  @Test("The time-out halves only if a quarter of it was enough", arguments: [770, 790])
+  @Test("The timeout halves only if a quarter of it was enough", arguments: [770, 790])
   mutating func halving(left: UInt64) {
     measure([40, 40, 40, 40])
     end([1, 2, 3], isTimeout: true)

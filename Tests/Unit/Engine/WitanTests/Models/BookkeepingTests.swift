@@ -64,7 +64,7 @@ struct BookkeepingTests {
     }
   }
 
-  @Test func `requests that are given up shrink, however short the time-out is`() {
+  @Test func `requests that are given up shrink, however short the timeout is`() {
     property { draw in
       let timeout = Micros.milliseconds(draw.integer(in: 1...60_000))
       var queue = CallQueue(firstLimit: 16)

@@ -5,7 +5,7 @@ import WitanDraw
 
 /// The pacemaker of r0, among seven members. In a good round, one leader has a good turn.
 struct ViewTimeouts: AdaptivePart {
-  /// Nine doublings reach the longest time-out, and three leaders undo one.
+  /// Nine doublings reach the longest timeout, and three leaders undo one.
   static let rounds = 32
 
   private var pacemaker = Pacemaker(parameters: Parameters())
@@ -49,7 +49,7 @@ struct ViewTimeouts: AdaptivePart {
 
   var abnormality: String? {
     let found = (pacemaker.viewTimeout, pacemaker.repetition, pacemaker.peersToAsk(normally: 1))
-    // The least time-out and eight round trips with their syncs; two of those; one member.
+    // The least timeout and eight round trips with their syncs; two of those; one member.
     return found == (.milliseconds(528), .milliseconds(82), 1) ? nil : "\(found)"
   }
 }

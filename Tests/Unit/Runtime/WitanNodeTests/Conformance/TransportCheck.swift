@@ -21,7 +21,7 @@ struct TransportSetup: Sendable {
 /// Tests a `Transport` between three replicas with random frames, restarts and impostors, and
 /// records an issue for the first failure. Connections of clients aren't tested.
 ///
-/// - Parameter time-out: The time within which a repeated frame must arrive, and `send` must return.
+/// - Parameter timeout: The time within which a repeated frame must arrive, and `send` must return.
 func checkTransport(
   timeLimit: Duration = .seconds(20), sourceLocation: SourceLocation = #_sourceLocation,
   _ make: @escaping @Sendable (TransportSetup) throws -> any Transport

@@ -61,7 +61,7 @@ private struct Visitor: NodeAgent {
 
   @Test func `a leader that is stopped hands over first`() async throws {
     var parameters = Parameters()
-    // Too long for a slow machine to cause a time-out, and short enough to repeat lost messages.
+    // Too long for a slow machine to cause a timeout, and short enough to repeat lost messages.
     (parameters.minimumViewTimeout, parameters.viewTimeout) = (.seconds(20), .seconds(20))
     let network = try NodeFixture(4, parameters: parameters)
     let suspicions = Mutex(0)

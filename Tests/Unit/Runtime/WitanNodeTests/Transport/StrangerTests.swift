@@ -130,7 +130,7 @@ private final class Stranger {
       }
     case .noProtocol: guard try await strangers[0].shakeHandsWithoutProtocol() else { return false }
     }
-    // The time-out of handshakes must not be the reason.
+    // The timeout of handshakes must not be the reason.
     repeat {
       if strangers[0].isClosed {
         return misuse != .silence || SystemClock.uptime - began < Connections.handshakeTime

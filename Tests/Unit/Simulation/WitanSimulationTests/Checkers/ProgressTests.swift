@@ -70,7 +70,7 @@ struct ProgressTests {
     #expect(detail.hasPrefix("a write takes"), "\(detail)")
   }
 
-  @Test func `time-outs return to normal within seconds of a slow period`() throws {
+  @Test func `timeouts return to normal within seconds of a slow period`() throws {
     let text = "blocks 5\n0us..30s link 0-3 -> 0-3 latency fixed:2s"
     #expect(try Trial(of: Scenario(parsing: text)).violations == [])
   }

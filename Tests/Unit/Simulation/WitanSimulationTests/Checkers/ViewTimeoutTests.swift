@@ -5,10 +5,10 @@ import WitanTestSupport
 
 @testable import WitanSimulation
 
-/// Correct leaders aren't suspected, and time-outs grow on a slow network.
+/// Correct leaders aren't suspected, and timeouts grow on a slow network.
 struct ViewTimeoutTests {
   @Test(
-    "OSDI §4.5.2: view time-out doubles from view to view until a correct leader has time enough")
+    "OSDI §4.5.2: view timeout doubles from view to view until a correct leader has time enough")
   func livenessByBackOff() throws {
     var configuration = Cluster.Configuration(replicas: 4, seed: 5)
     configuration.parameters.viewTimeout = .milliseconds(200)
@@ -18,7 +18,7 @@ struct ViewTimeoutTests {
     let isDone = cluster.run(until: .seconds(600)) { cluster in
       cluster.replicas.allSatisfy { $0.executed == 1 }
     }
-    #expect(isDone, "a network four times slower than the first view time-out allows")
+    #expect(isDone, "a network four times slower than the first view timeout allows")
   }
 
   // Red if the wait begins before the leader has the request, or if requests are forwarded late.

@@ -41,7 +41,7 @@ struct AdmissionTests {
   }
 
   @Test(arguments: [(1, 20), (64, 5)], seeds)
-  func `long time-outs and unequal sizes don't spoil an overload`(
+  func `long timeouts and unequal sizes don't spoil an overload`(
     load: (keys: Int, timeout: Int), seed: UInt64
   ) throws {
     var network = try LoadedNetwork(capacity: 20, keys: load.keys, seed: seed)

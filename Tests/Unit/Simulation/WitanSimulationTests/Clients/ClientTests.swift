@@ -77,7 +77,7 @@ struct ClientTests {
     var cluster = try Self.cluster(clients: 2)
     cluster.startClient(1, behaviour)
     cluster.startClient(0, Load(.closedLoop(pause: .fixed(100_000)), limit: 5))
-    // Longer than the replicas' view time-out on this network.
+    // Longer than the replicas' view timeout on this network.
     cluster.run(for: .milliseconds(1_250))
     let observations = cluster.takeObservations()
     #expect(Self.ran(Self.finished(observations).filter { $0.client == 0 }) == 5)

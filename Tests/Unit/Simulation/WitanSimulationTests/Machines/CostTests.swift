@@ -58,7 +58,7 @@ struct CostTests {
 
   /// The leader crashes. Replica 3 missed twelve blocks, and is needed for the next view. It has to
   /// verify their certificates in the view-changes.
-  @Test func `the time-out covers the work of a view change`() throws {
+  @Test func `the timeout covers the work of a view change`() throws {
     func viewChanges(verify: String) throws -> UInt64 {
       let scenario = try Scenario(
         parsing: """
