@@ -111,7 +111,8 @@ extension RollupRun {
     closeSessions(at: now)
   }
 
-  /// A proof covers all earlier blocks, and so waits for the work on them.
+  /// Ends the finished proving sessions, and submits the proof of the latest. A proof covers all
+  /// earlier blocks, so a session stays open while work on an earlier epoch remains.
   private mutating func closeSessions(at now: Micros) {
     let open = proving.work.map(\.epoch).min() ?? Epoch(.max)
     let done = proving.sessions.filter { $0.isFinalised && $0.epoch < open }

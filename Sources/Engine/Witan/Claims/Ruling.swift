@@ -43,8 +43,8 @@ public struct Ruling: Hashable, Sendable {
   /// Nil if the solver found none within 4 KiB, or if the claim can't be evaluated.
   public let counterexample: [UInt8]?
 
-  /// Creates a ruling on a claim of `size` tokens. The difficulty is the solver's work plus one
-  /// unit per token, so that a large script alone earns little and no claim is free.
+  /// Creates a ruling on a claim of `size` tokens. The difficulty of a proved claim is the solver's
+  /// work plus one unit for each token, so that it is never zero.
   public init(
     _ outcome: Outcome, resources: UInt64 = 0, size: Int = 0, counterexample: [UInt8]? = nil
   ) {

@@ -21,6 +21,8 @@
 // 5. Offline verification: `LightClient` (follows the members, checks certificates), `Receipt`
 //    (proves an execution), `MerkleProof` (proves rows), `CertifiedBlock` (proves a decision),
 //    `Audit` (finds the members that caused a fork).
+//
+// `Tests/KnownFaults.md` defines labels such as F25: flaws of other implementations of PBFT.
 
 /// A client as a value without I/O. It trusts no single replica, and no single replica can stop it
 /// from making progress.

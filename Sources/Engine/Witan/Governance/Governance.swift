@@ -9,6 +9,8 @@
 //    that it is ready for a change).
 // 2. Recovery: `Succession` (builds a new network from the surviving data), `Genesis+Differences`
 //    (compares two geneses) and `StateDifference` (finds where two replicas have diverged).
+//
+// `Tests/KnownFaults.md` defines labels such as F25: flaws of other implementations of PBFT.
 
 /// The members and parameters of a network, the keys that may change them, and the change in
 /// progress. It is part of the replicated state.

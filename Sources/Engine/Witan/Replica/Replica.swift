@@ -25,6 +25,8 @@
 // 7. The rest: `Replica+Evidence` and `EvidenceKeeper` (evidence of misbehaviour),
 //    `Replica+Invariants` (self-checks), `Keyring` (key rotation), and the folder `Followers`
 //    (nodes that execute blocks without voting).
+//
+// `Tests/KnownFaults.md` defines labels such as F25: flaws of other implementations of PBFT.
 
 /// A PBFT replica as a value: inputs in, effects out. A `Host` runs it.
 ///

@@ -25,6 +25,8 @@
 // 8. Evidence of misbehaviour: Evidence and Evidence+Verification.
 // 9. Encoding: Canonical, ByteWriter, ByteReader, Bounds (size limits), FormatError (decoding
 //    errors) and WirePart (a message as a tree of fields, for the simulator).
+//
+// `Tests/KnownFaults.md` defines labels such as F25: flaws of other implementations of PBFT.
 
 /// An unverified message between replicas. A replica only accepts verified ones.
 ///

@@ -136,7 +136,8 @@ final class SchemaProbe: Decoder, SingleValueDecodingContainer {
     func superDecoder(forKey key: Key) -> any Decoder { part(key) }
   }
 
-  /// A list that ends at once for a loop, and otherwise has as many elements as are asked for.
+  /// A list that looks empty to a type that loops until `isAtEnd`. A type that decodes a fixed
+  /// number of elements gets a sample for each.
   private struct Unkeyed: UnkeyedDecodingContainer {
     let element: SchemaProbe
     var codingPath: [any CodingKey] { [] }

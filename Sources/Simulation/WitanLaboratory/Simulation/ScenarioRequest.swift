@@ -81,7 +81,8 @@ struct ScenarioRequest {
 
   // MARK: Errors
 
-  /// The option, or the part of the file, that causes a flaw.
+  /// Names the option, or the part of the file, that causes a flaw, for the start of an error
+  /// message.
   private func subject(of flaw: WitanError) -> String {
     switch flaw.part {
     case nil:
@@ -103,7 +104,8 @@ struct ScenarioRequest {
     }
   }
 
-  /// A statement of the file is valid by itself, so that --replicas may be at fault.
+  /// Names a statement of the file for an error message. The statement was valid when the file was
+  /// read, so an option --replicas may have made it invalid, and is named too.
   private func subject(ofStatement statement: String) -> String {
     let change = options.changes.first { $0.name == "replicas" }.map { "\($0.spelling) for " }
     let file = options.file.map { "\($0.quotedPath) with " }

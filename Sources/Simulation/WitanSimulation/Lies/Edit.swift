@@ -12,6 +12,8 @@ struct Edit {
     var draw = Draw(seed: seed)
     var path = given ?? []
     var old = whole[path[...]]
+    // Descend to a random depth. Replacing a whole record rarely gives a plausible message, so the
+    // descent seldom stops at one. The chances in this file only have to reach each kind of lie.
     while given == nil, !draw.chance(old.shape == .record ? 0.1 : 0.5),
       let index = child(of: old, &draw)
     {
@@ -45,16 +47,19 @@ struct Edit {
     return true
   }
 
-  /// Picks the index of a random child, or nil if there is none. Compound parts are picked more
-  /// often than plain fields. A signed statement gets less weight than other compound parts,
-  /// because it has the same fields in all messages.
+  /// How often a part is chosen, relative to its siblings: roughly by the number of lies in it.
+  private static func weight(of part: WirePart) -> Int {
+    // A flag or a tag has few other values.
+    if part.bytes.count == 1 { return 1 }
+    // A signed statement has several fields, but the same ones in all messages.
+    if part.type == ObjectIdentifier(SignedStatement.self) { return 4 }
+    // A number or a digest is one field. Anything else contains further parts.
+    return part.shape == .number || part.shape == .raw ? 2 : 8
+  }
+
+  /// Picks the index of a random child, or nil if there is none.
   private func child(of part: WirePart, _ draw: inout Draw) -> Int? {
-    let weights = part.children.map {
-      $0.bytes.count == 1
-        ? 1
-        : $0.type == ObjectIdentifier(SignedStatement.self)
-          ? 4 : $0.shape == .number || $0.shape == .raw ? 2 : 8
-    }
+    let weights = part.children.map(Self.weight)
     guard !weights.isEmpty else { return nil }
     var point = draw.integer(in: 0...weights.reduce(0, +) - 1)
     return weights.firstIndex { weight in
@@ -65,8 +70,9 @@ struct Edit {
 
   private func changed(_ part: WirePart, knowing heard: WirePart, _ draw: inout Draw) -> WirePart {
     var new = part
+    // A digest, key or signature with a flipped bit means nothing, so it is mostly replaced by
+    // another one that the liar has heard.
     let swaps = draw.chance(part.shape == .raw ? 0.7 : 0.25)
-
     guard !swaps || heard.hasSameContent(as: part) else { return heard }
     switch part.shape {
     case .number:

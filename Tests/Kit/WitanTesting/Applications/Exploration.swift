@@ -1,39 +1,41 @@
-/// The shortest known way to each situation. New lists of steps begin with the ways to rare ones.
+/// Remembers the shortest path, a list of steps, that has led to each situation. New test cases begin
+/// with the paths to rare situations.
 ///
-/// Lists run in parallel rounds, and see only what earlier rounds have found. So the same seed gives the same lists.
+/// Cases run in parallel rounds, and see only what earlier rounds have found. So the same seed gives
+/// the same cases.
 struct Exploration<App: ReplicatedApplication>: Sendable {
-  private struct Way {
+  private struct Path {
     var steps: ArraySlice<Step<App>>
-    /// The seed of the list that found it, which decides between ways of the same length.
+    /// The seed of the case that found this path. It decides between paths of the same length.
     var seed: UInt64
     var visits = 0
   }
 
-  private var ways: [UInt64: Way] = [:]
-  /// The ways for this round, each with the sum of the weights up to its own.
+  private var paths: [UInt64: Path] = [:]
+  /// The paths for this round, each with the sum of the weights up to its own.
   private var offered: [(steps: ArraySlice<Step<App>>, sum: Int)] = []
 
   /// What is known so far, and at the beginning of this round.
   private var learnt = CommandOdds()
   private(set) var odds = CommandOdds()
 
-  /// A longer way is mostly noise, and slow to repeat.
-  private static var longestWay: Int { 32 }
+  /// A longer path is mostly noise, and slow to repeat.
+  private static var longestPath: Int { 32 }
 
-  var situations: Int { ways.count }
+  var situations: Int { paths.count }
 
   /// Records a list, with the number of steps after which it first reached each situation.
   mutating func add(_ steps: [Step<App>], reaching situations: [UInt64: Int], seed: UInt64) {
     learnt.add(steps.map(\.kind))
     // any order: each entry is handled alone
-    for (situation, count) in situations where count <= Self.longestWay {
-      var way = ways[situation] ?? Way(steps: steps.prefix(count), seed: seed)
-      if (count, seed) < (way.steps.count, way.seed) {
-        way.steps = steps.prefix(count)
-        way.seed = seed
+    for (situation, count) in situations where count <= Self.longestPath {
+      var path = paths[situation] ?? Path(steps: steps.prefix(count), seed: seed)
+      if (count, seed) < (path.steps.count, path.seed) {
+        path.steps = steps.prefix(count)
+        path.seed = seed
       }
-      way.visits += 1
-      ways[situation] = way
+      path.visits += 1
+      paths[situation] = path
     }
   }
 
@@ -43,11 +45,11 @@ struct Exploration<App: ReplicatedApplication>: Sendable {
     odds = learnt
     let before = offered.count
     var sum = 0
-    offered = ways.sorted { $0.key < $1.key }.map { _, way in
+    offered = paths.sorted { $0.key < $1.key }.map { _, path in
       // The commands at the end of a workflow are the rarest, and what follows them is known least.
-      let rarity = Set(way.steps.map(\.kind)).reduce(0) { $0 + odds.rarity(of: $1) }
-      sum += 1 + 1_000 * rarity / way.visits
-      return (way.steps, sum)
+      let rarity = Set(path.steps.map(\.kind)).reduce(0) { $0 + odds.rarity(of: $1) }
+      sum += 1 + 1_000 * rarity / path.visits
+      return (path.steps, sum)
     }
     return offered.count - before
   }

@@ -123,7 +123,8 @@ extension FernetRun {
 
   // MARK: Proposals
 
-  /// Each sequencer knows its own score before it decides, as with a VRF.
+  /// Draws the score of each staked sequencer, and lets it decide whether to take part in the
+  /// round. It knows its own score before it decides, as with a VRF.
   mutating func declareAvailability() {
     let staked = sequencers.filter { hasStake($0, by: l1.height) }
     let tickets = staked.map { Double(max(1, ledger[.stake($0)] / scenario.ticketStake.units)) }

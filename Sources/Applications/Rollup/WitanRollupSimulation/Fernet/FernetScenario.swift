@@ -66,7 +66,7 @@ public struct FernetScenario: Equatable, Sendable {
   public var uncles = 0
   public var bonds = true
   public var race = true
-  /// The probability that a prover is asked for the bond, and not the leader itself.
+  /// The probability that a prover posts the bond. Otherwise the leader posts it.
   public var market = 0.7
 
   public var dailyReward = 32.0
