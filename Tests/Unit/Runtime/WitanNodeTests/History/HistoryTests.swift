@@ -186,6 +186,81 @@ import WitanText
     #expect(texts.count > acknowledged && acknowledged > 5 && error == nil)
   }
 
+  @Test func `a backup begins a verification, and a trusted checkpoint bounds it`() async throws {
+    try await run { client, nodes in
+      _ = try await write(0..<3, with: client)
+      while nodes[0].status.stable < 2 { try await Task.sleep(for: .milliseconds(20)) }
+    }
+    let data = "\(network.folder)/r0"
+    let saved = try DataFolder(data).backUp(to: "\(network.folder)/backup")
+    try await run { client, nodes in
+      _ = try await write(3..<9, with: client)
+      while nodes[0].status.stable < 8 { try await Task.sleep(for: .milliseconds(20)) }
+    }
+    let trusted = try TrustedCheckpoint(latestIn: data, of: network.genesis, from: nil)
+    var history = try History(
+      Guestbook(), genesis: network.genesis, folders: (0..<4).map(folder) + [data])
+    history.backup = "\(network.folder)/backup"
+    history.trusted = trusted
+    let report = try history.verify()
+    #expect(report.problems == [] && report.firstBlock == saved.next)
+    #expect(report.trustedBlock == trusted.certificate.sequence)
+    #expect(try history.state().snapshot[Guestbook.text] == Array(0..<9))
+
+    let other = try NodeFixture(1, parameters: network.genesis.parameters)
+    try await other.run { client, nodes in
+      _ = try await client.submit([1])
+      while nodes[0].status.stable == 0 { try await Task.sleep(for: .milliseconds(20)) }
+    }
+    history.backup = nil
+    history.trusted = try TrustedCheckpoint(
+      latestIn: "\(other.folder)/r0", of: other.genesis, from: nil)
+    #expect(try "\(history.verify().problems)".contains("isn't that of the trusted checkpoint"))
+  }
+
+  @Test func `a program with other rules is noticed, and still lists who sent what`() async throws {
+    struct Forgetful: ReplicatedApplication {
+      static let settings = Guestbook.settings
+
+      func apply(_ line: [UInt8], in tx: inout Transaction) -> [UInt8] { [] }
+    }
+    try await run { client, _ in _ = try await write(0..<8, with: client) }
+    let history = try History(Forgetful(), genesis: network.genesis, folders: (0..<4).map(folder))
+    let report = try history.verify()
+    #expect("\(report.problems)".contains("ends in another state") && report.lastCertified == 0)
+    #expect(try history.entries().count { (try? $0.get().sender) == key.publicKey } == 8)
+    #expect(throws: HistoryError.self) { try history.state() }
+  }
+
+  @Test func `a node continues its history after its open file is damaged`() async throws {
+    var sent: [String] = []
+    try await run { client, _ in sent += try await write(0..<2, with: client) }
+    for index in 0..<4 {
+      let names = try FileManager.default.contentsOfDirectory(atPath: folder(index))
+      let open = try #require(names.first { $0.hasSuffix(".open") })
+      try Data(repeating: 7, count: 4_096).write(to: URL(filePath: "\(folder(index))/\(open)"))
+    }
+    try await run { client, _ in sent += try await write(2..<4, with: client) }
+    let (texts, error) = try calls(in: history(of: 0..<4))
+    #expect(texts == sent && error == nil)
+  }
+
+  @Test func `a write to the history that fails ends the node`() async throws {
+    let network = try NodeFixture(1)
+    let disk = MemoryFileSystem(sectorBytes: 4_096)
+    var configuration = try network.configuration(of: 0)
+    configuration.historyFolder = "history"
+    configuration.historyFileSystem = disk
+    let node = try Node(Guestbook(), configuration)
+    let running = Task { try await node.run() }
+    let client = try network.client()
+    _ = try await client.submit([1])
+    disk.end(afterCalls: 0)
+    let last = Task { try await client.submit([2]) }
+    await #expect(throws: MemoryFileSystem.ProcessEndedError.self) { try await running.value }
+    last.cancel()
+  }
+
   @Test func `no file is passed over in silence`() async throws {
     try await run { client, _ in _ = try await write(0..<2, with: client) }
     let tag = HistoryFileName.tag(of: network.genesis.digest)
