@@ -98,7 +98,7 @@ final class ClientConnector {
   }
 
   func remove(_ client: PublicKey) {
-    choice?.remove(client)
+    choice?.forgetAttempt(of: client)
     for replica in unsent.keys { unsent[replica]?[client] = nil }
   }
 

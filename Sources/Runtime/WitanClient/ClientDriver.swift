@@ -83,7 +83,7 @@ final class ClientDriver: @unchecked Sendable {
     let waiting = engine.backlog
     backlog.withLock { $0 = waiting }
     while let action = engine.next() { perform(action) }
-    link.window.update(key, with: engine)
+    link.window.recordBytesInFlight(of: key, with: engine)
     if callers.count < open { link.share(engine.session.light) }
     // An early timer finds nothing to do, and is set again.
     guard let due = engine.timerDueMicros, due < timer?.due ?? Micros(.max) else { return }

@@ -107,7 +107,7 @@ struct ClaimApplication {
   mutating func respond(to question: Question) -> Response? {
     if let response = host.respond(to: question) { return response }
     while let run = host.claims.nextJob(), let claim = run.claim as? Claim {
-      host.claims.finish(run, with: solver.rulings(on: [claim])[0])
+      host.claims.onJobFinished(run, with: solver.rulings(on: [claim])[0])
       if let again = host.nextSolvedQuestion() { return host.respond(to: again) }
     }
     return host.nextSolvedQuestion().flatMap { host.respond(to: $0) }

@@ -37,7 +37,9 @@ struct OpenBlock: Sendable {
   var awaitedRequest: Digest? { verdict == nil ? requests.first?.digest : nil }
 
   /// Passes the requests that are proved by now, and queues the claims of the next one.
-  mutating func advance(with claims: inout ClaimScheduler, isVouchedFor: (Digest) -> Bool) {
+  mutating func checkNextUnprovedRequest(
+    with claims: inout ClaimScheduler, isVouchedFor: (Digest) -> Bool
+  ) {
     hasNews = false
     while verdict == nil, let (digest, requirement) = requests.first {
       var finding = requirement.finding(under: claims.known)

@@ -29,7 +29,7 @@ struct Attestations: Sendable {
     answers[seat.index] = answers[seat.index].suffix(Self.limit - 1) + [content]
   }
 
-  mutating func takeAnswered() -> SeatSet { exchange(&answered, with: SeatSet()) }
+  mutating func takeSeatsThatAnswered() -> SeatSet { exchange(&answered, with: SeatSet()) }
 
   /// The voting power of the members whose answers meet a condition.
   func power(among members: Membership, where matches: ([Content]) -> Bool) -> VotingPower {

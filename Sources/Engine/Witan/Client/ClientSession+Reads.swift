@@ -214,7 +214,8 @@ extension ClientSession {
       // With `.sameAnswer`, the members needn't agree on the block, and a faulty sender of this
       // last answer could have invented its block. Report a block that a correct member has
       // reached.
-      let block = agreement == .sameState ? statement.sequence : executed.credible(members)
+      let block =
+        agreement == .sameState ? statement.sequence : executed.credibleSequence(among: members)
       finish(readAt: index, .success(Success(bytes: bytes, block: block)), into: &effects)
     } else if content == .forbidden, members.quorum.isReached(by: power) {
       finish(readAt: index, .failure(.forbidden), into: &effects)
@@ -273,7 +274,7 @@ extension ClientSession {
     for answers: Attestations, readAt index: Int, into effects: inout [Effect]
   ) {
     var answers = answers
-    let answered = answers.takeAnswered()
+    let answered = answers.takeSeatsThatAnswered()
     if now >= answers.repeatsAt {
       effects.append(.askAll(reads[index].query))
       // Wait at least the initial timeout before asking all members again. The adaptive timeout

@@ -17,7 +17,7 @@ extension ClientSession {
     if isNumberChecked, let confirmedAt, now - confirmedAt <= Micros(options.probeInterval) {
       signAndSendRequest(bundle, into: &effects)
     } else {
-      executed.forget()
+      executed.removeReports()
       lastNumbers = [:]
       // Make each probe unique by including a new number. Otherwise late replies to an earlier
       // probe would match, and report an outdated last request number.
@@ -64,7 +64,8 @@ extension ClientSession {
       return finish(bundle, .failure(.notSent(.exhausted)), into: &effects)
     }
     let request = Request(
-      number: number, expiry: executed.credible(members).advanced(by: parameters.requestLifetime),
+      number: number,
+      expiry: executed.credibleSequence(among: members).advanced(by: parameters.requestLifetime),
       operations: bundle.operations, signer: signer, chain: light.verifier.chain)
     phase = .requesting(
       Outstanding(bundle: bundle, tally: ReplyTally(for: request, among: members, in: light.epoch)))

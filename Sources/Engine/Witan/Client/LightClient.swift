@@ -76,7 +76,7 @@ public struct LightClient: Sendable {
       }
       if let error = updated.verifier.validationError(of: change) { throw .certificate(error) }
       try updated.record(change.certificate)
-      updated.verifier.learn(change)
+      updated.verifier.addNextEpoch(from: change)
       updated.lineage.append(change)
     }
     self = updated

@@ -42,5 +42,5 @@ package struct NodeChoice<Client: Hashable & Sendable>: Sendable {
     if node == current { index = (index + 1) % nodes.count }
   }
 
-  package mutating func remove(_ client: Client) { attempts[client] = nil }
+  package mutating func forgetAttempt(of client: Client) { attempts[client] = nil }
 }

@@ -3,7 +3,7 @@
 /// member can neither speed a client up nor delay it.
 struct ReportedProgress: Sendable {
   private var reports: [SequenceNumber?]
-  /// The voting power of the members that have reported since the last `forget`.
+  /// The voting power of the members that have reported since the last `removeReports`.
   private(set) var heard: VotingPower = 0
   /// The highest sequence so far that a correct member is known to have executed.
   private(set) var known: SequenceNumber
@@ -27,7 +27,7 @@ struct ReportedProgress: Sendable {
   mutating func raise(to sequence: SequenceNumber) { known = max(known, sequence) }
 
   /// Removes all reports, but keeps the credible sequence.
-  mutating func forget() {
+  mutating func removeReports() {
     for index in reports.indices { reports[index] = nil }
     heard = 0
   }
@@ -36,7 +36,7 @@ struct ReportedProgress: Sendable {
   ///
   /// Once a quorum has reported, the result is at least the lowest report of a correct member, so
   /// faulty members can't hold it back.
-  mutating func credible(_ members: Membership) -> SequenceNumber {
+  mutating func credibleSequence(among members: Membership) -> SequenceNumber {
     if let report = members.credible(reports) { raise(to: report) }
     return known
   }

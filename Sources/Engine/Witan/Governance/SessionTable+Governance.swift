@@ -39,7 +39,7 @@ extension SessionTable {
 
   /// Called at each checkpoint. Ends the epoch if a change is due, and makes the members that the
   /// application has `named` the pending ones.
-  mutating func endEpochIfDue(
+  mutating func updateMembersAtCheckpoint(
     after execution: Execution, named: [Member]?, skipsReadiness: Bool
   ) throws(MembershipError) {
     let mayEnd = execution.mayEndEpoch || execution.sequence == governance.plannedEnd

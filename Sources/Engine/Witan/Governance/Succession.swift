@@ -84,7 +84,7 @@ public struct Succession {
           if candidate.isDecided { known = max(known, candidate.sequence) }
         }
       }
-      guard let change, verifier.learn(change) else { break }
+      guard let change, verifier.addNextEpoch(from: change) else { break }
       certified.append(change.certificate.summary)
     }
     certified.sort { $0.sequence > $1.sequence }
@@ -223,7 +223,7 @@ public struct Succession {
       let plan = ExecutionPlan(block, &sessions)
       _ = plan.finish(with: hosted.execute(plan.execution), &sessions)
       let named = plan.execution.asksForMembers ? hosted.latest.nextMembers : nil
-      try? sessions.endEpochIfDue(
+      try? sessions.updateMembersAtCheckpoint(
         after: plan.execution, named: named, skipsReadiness: application.skipsReadiness)
     }
     let governance = sessions.governance

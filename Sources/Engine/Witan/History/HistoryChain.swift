@@ -54,7 +54,7 @@ struct HistoryChain {
       if let step = takeEarlierRecords(of: index) { return step }
     }
     guard position < end ?? SequenceNumber(.max) else { return nil }
-    prefetch()
+    verifySignaturesAhead()
     guard let decision = takeNextBlock(in: epoch) else {
       if report.fork == nil { reportGap() }
       return nil
@@ -94,7 +94,7 @@ struct HistoryChain {
           .init(file: path, block: record.sequence, text: "has a false checkpoint: \(problem)"))
       case .epoch(let change) where isRelevant(change.certificate):
         guard let problem = verifier.validationError(of: change) else {
-          verifier.learn(change)
+          verifier.addNextEpoch(from: change)
           return .checkpoint(change.certificate, file: path)
         }
         report.add(
@@ -174,7 +174,7 @@ struct HistoryChain {
 
   /// Checks the signatures of the next blocks on all processors. The results are dropped, but the
   /// verifier remembers the valid ones.
-  private mutating func prefetch() {
+  private mutating func verifySignaturesAhead() {
     let isDue = { [position] (file: OpenFile) in
       file.prefetched <= file.records.startIndex && file.records.first?.sequence == position.next
     }

@@ -118,7 +118,7 @@ struct Replay: Sendable {
     let present = governance.members.digest
     let named = execution.asksForMembers ? application.nextMembers : nil
     // Replicas ignore members that can't form an epoch.
-    try? sessions.endEpochIfDue(
+    try? sessions.updateMembersAtCheckpoint(
       after: execution, named: named, skipsReadiness: application.skipsReadiness)
     sessions.flush()
     var maps = [application.state, sessions.state]

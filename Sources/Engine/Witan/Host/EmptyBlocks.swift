@@ -8,7 +8,7 @@ struct EmptyBlocks: Sendable {
   /// The times at which the first and the last block since the latest checkpoint were executed.
   private var uncertified: (first: Micros, last: Micros)?
 
-  mutating func recordNewState(isCheckpoint: Bool, at now: Micros) {
+  mutating func recordStateChange(isCheckpoint: Bool, at now: Micros) {
     uncertified = isCheckpoint ? nil : (uncertified?.first ?? now, now)
   }
 

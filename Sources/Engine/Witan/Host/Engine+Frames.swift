@@ -40,7 +40,7 @@ extension Engine {
 
   mutating func onCheckedFrame(_ checked: Checked) {
     let label = checked.label
-    inbox.finish(label)
+    inbox.recordCheckEnd(of: label)
     switch (checked.result, label.source) {
     case (.message(let message), _):
       if !message.isRelayed { recordStatistics(message.value, of: label.sender) }

@@ -28,7 +28,7 @@ extension Engine {
   {
     if incomplete.complete(with: proposal) { return deliverCompleteProposals() }
     let new = IncompleteProposals.Proposal(proposal, as: message, from: mempool)
-    if new.isSettled(under: replica.parameters) { return deliver(new) }
+    if new.isSettled(under: replica.parameters) { return deliverToReplica(new) }
     if incomplete.store(new, for: replica, at: now.uptime) { return }
     let statement = proposal.statement
     // The incomplete proposal wasn't kept, for example because it is for a later view. Each member
@@ -74,10 +74,12 @@ extension Engine {
   }
 
   private mutating func deliverCompleteProposals() {
-    while let proposal = incomplete.removeSettled(under: replica.parameters) { deliver(proposal) }
+    while let proposal = incomplete.removeSettled(under: replica.parameters) {
+      deliverToReplica(proposal)
+    }
   }
 
-  private mutating func deliver(_ proposal: IncompleteProposals.Proposal) {
+  private mutating func deliverToReplica(_ proposal: IncompleteProposals.Proposal) {
     do throws(MessageError) {
       onMessage(
         try replica.verifier.completing(

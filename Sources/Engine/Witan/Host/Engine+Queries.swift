@@ -31,7 +31,7 @@ extension Engine {
     guard now.uptime - entry.arrival < AdmissionLimits.longestWait else {
       return sendRefusal(of: query, .busy, on: connection)
     }
-    guard !queries.isOpen(query, from: connection) else { return report(.duplicate) }
+    guard !queries.isOpen(query, from: connection) else { return reportRejected(.duplicate) }
     var basis = Queries.Basis.executed
     var summary: CheckpointSummary?
     switch query.mode {
@@ -55,7 +55,7 @@ extension Engine {
       return sendRefusal(of: query, .stale, on: connection)
     }
     let root = (summary ?? stateJobs.saved)?.applicationRoot ?? .zero
-    var ticket = queries.open(entry, on: basis, reading: root)
+    var ticket = queries.markInProgress(entry, on: basis, reading: root)
     ticket.epoch = replica.epoch
     if query.mode == .fast { tracer.record(.fastRead(replica.epoch)) }
     guard query.mode != .fast || query.content != Governance.question else {
@@ -71,7 +71,7 @@ extension Engine {
     let body = AnswerBody(
       client: query.client, query: query.digest, outcome: .refused(refusal), lineage: steps)
     sendAnswer(body, at: replica.executed, on: connection)
-    report(.refused(refusal))
+    reportRejected(.refused(refusal))
   }
 
   /// Signs and sends an answer or a refusal. A replica that isn't a member stays silent, because
@@ -96,8 +96,8 @@ extension Engine {
   /// Sends the application's answer, with its Merkle proof if the read was certified. A certified
   /// read without a proof is refused.
   mutating func sendQueryResult(_ ticket: QueryTicket, _ result: QueryResult) {
-    guard let (entry, basis) = queries.close(ticket, cost: result.cost) else {
-      return report(.unexpectedAnswer)
+    guard let (entry, basis) = queries.markAnswered(ticket, cost: result.cost) else {
+      return reportRejected(.unexpectedAnswer)
     }
     statistics[.address(entry.address)].cost &+= UInt64(result.cost)
     var outcome = result.outcome

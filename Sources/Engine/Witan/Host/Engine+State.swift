@@ -7,9 +7,11 @@ extension Engine {
 
   // MARK: Jobs
 
-  mutating func beginJob() {
+  mutating func beginNextStateJob() {
     let kept = keptRoots
-    if let work = stateJobs.begin(for: replica, keeping: kept, at: now.uptime) { add(.act(work)) }
+    if let work = stateJobs.beginNextJob(for: replica, keeping: kept, at: now.uptime) {
+      add(.act(work))
+    }
   }
 
   /// The roots of the states that garbage collection must keep, because a restart, a peer's state
@@ -21,16 +23,16 @@ extension Engine {
       + (stateJobs.saved?.roots ?? []) + queries.roots
   }
 
-  mutating func finishJob(_ done: StateJob.Done) {
+  mutating func onStateJobDone(_ done: StateJob.Done) {
     let isSave = stateJobs.job == .save
-    let isCurrent = stateJobs.end(for: replica, at: now.uptime)
+    let isCurrent = stateJobs.recordJobEnd(for: replica, at: now.uptime)
     if isSave { statistics.saves.record(stateJobs.schedule.lastDuration) }
     replacePageSource(with: done.pages)
     if isCurrent, case .saved(let roots) = done.outcome { return recordSaved(roots) }
     add(.rebase(nil))
     switch done.outcome {
     case .missing(let digests, let hasWork) where isCurrent:
-      if hasWork { stateJobs.store([]) }
+      if hasWork { stateJobs.enqueueFetchedPages([]) }
       feed(.missing(digests))
     case .complete where isCurrent: feed(.stored)
     case .damaged(let error) where isCurrent || error == .storeLost:
@@ -51,7 +53,7 @@ extension Engine {
     let header = execution.header
     let present = sessions.governance.members.digest
     do {
-      try sessions.endEpochIfDue(
+      try sessions.updateMembersAtCheckpoint(
         after: execution, named: nextMembers, skipsReadiness: skipsReadiness)
     } catch {
       if hasReports { add(.act(.report(.impossibleMembers(header.height, error)))) }
@@ -59,8 +61,8 @@ extension Engine {
     let members = sessions.governance.members
     sessions.flush()
     sessions.state.freeze(as: header.height.rawValue, deltaThreshold: Int(execution.deltaThreshold))
-    stateJobs.save(
-      UnsavedCheckpoint(
+    stateJobs.enqueueSave(
+      of: UnsavedCheckpoint(
         header: header, maps: [application, sessions.state], members: members,
         endsEpoch: members.digest != present, plannedEnd: sessions.governance.plannedEnd,
         trace: exchange(&checksums, with: [])))
@@ -82,7 +84,7 @@ extension Engine {
   // MARK: Empty blocks
 
   mutating func recordNewState(isCheckpoint: Bool) {
-    emptyBlocks.recordNewState(isCheckpoint: isCheckpoint, at: now.uptime)
+    emptyBlocks.recordStateChange(isCheckpoint: isCheckpoint, at: now.uptime)
     feed(.notice(.newState))
   }
 
@@ -121,7 +123,9 @@ extension Engine {
     }
     replaceState(by: table, saved: summary)
     // Remove the waiting requests that have run or expired in the installed state.
-    let void = mempool.removeVoid { table.treatment(of: $0, at: summary.sequence.next) != .run }
+    let void = mempool.removeUnrunnable {
+      table.treatment(of: $0, at: summary.sequence.next) != .run
+    }
     withdraw(void.map(\.digest))
     feed(.installed(summary.sequence, succeeded: true))
     tracer.record(.installed(lastBlock: summary.lastBlock, summary.sequence))
@@ -157,7 +161,7 @@ extension Engine {
 
   /// Resets the sessions after the application has returned to its first state, and has the replica
   /// execute all blocks again.
-  mutating func rewind() {
+  mutating func rewindToFirstState() {
     let first = SessionTable(of: replica.genesis, reading: sessions.state.reader)
     replaceState(by: first, saved: nil)
     feed(.rewound)
@@ -166,7 +170,7 @@ extension Engine {
 
   private mutating func replaceState(by table: SessionTable, saved summary: CheckpointSummary?) {
     sessions = table
-    history.recordReplacedState()
+    history.resetLastApplied()
     updateAdmittedFollowers(asOf: summary?.sequence ?? 0)
     executing = nil
     stateJobs.replaceState(by: summary)

@@ -31,7 +31,7 @@ struct ExecutionHistory: Sendable {
     lastApplied = sequence
   }
 
-  mutating func recordReplacedState() { lastApplied = 0 }
+  mutating func resetLastApplied() { lastApplied = 0 }
 
   /// Whether the state is recent enough for a fast read. It must include every block that this
   /// replica may have executed, and the stable checkpoint, which a new member may not have fetched
@@ -59,7 +59,8 @@ struct ExecutionHistory: Sendable {
   /// Returns the client's highest request number in the blocks that this replica may have executed
   /// before its restart. Returns nil if that number is below the request's, or if the state has
   /// reached those blocks.
-  func doubtfulNumber(covering request: Request, after executed: SequenceNumber) -> UInt64? {
+  func numberPossiblyExecuted(covering request: Request, after executed: SequenceNumber) -> UInt64?
+  {
     guard executed < lastDoubtful, let last = doubtfulNumbers[request.client] else { return nil }
     return last >= request.number ? last : nil
   }
@@ -67,7 +68,7 @@ struct ExecutionHistory: Sendable {
   /// Whether the replica's state is as recent as any that it has had before a restart or repair. A
   /// block that was locked before the restart doesn't count if a later view has dropped it, because
   /// it can't have been executed.
-  func isReached(by replica: Replica) -> Bool {
+  func isCaughtUp(_ replica: Replica) -> Bool {
     guard replica.executed >= highest else { return false }
     guard replica.executed < lastDoubtful else { return true }
     let next = replica.executed.next

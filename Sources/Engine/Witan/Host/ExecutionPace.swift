@@ -38,9 +38,9 @@ struct ExecutionPace: Sendable {
     return max(Self.wholeLead / capacity.count + 1, size)
   }
 
-  mutating func begin(at now: Micros) { began = now }
+  mutating func recordExecutionStart(at now: Micros) { began = now }
 
-  mutating func end(_ execution: Execution, agreementTime: Micros, at now: Micros) {
+  mutating func recordExecutionEnd(of execution: Execution, agreementTime: Micros, at now: Micros) {
     lastDuration = now - began
     guard !execution.requests.isEmpty else { return overhead = lastDuration }
     // Lower the overhead if a block with requests ran faster. A busy network makes no empty blocks,
@@ -49,17 +49,17 @@ struct ExecutionPace: Sendable {
     span = AdmissionLimits.lead + agreementTime + overhead * 4
     let bytes = execution.requests.reduce(0) { $0 + $1.footprint }
     let load = Load(count: execution.requests.count, bytes: bytes)
-    capacity = adapted(capacity, to: load, in: lastDuration)
+    capacity = adaptedCapacity(capacity, to: load, in: lastDuration)
     if capacities.count > Self.senderLimit { capacities = [:] }
   }
 
   /// Records the time that a sender's requests took in the block that has just ended.
-  mutating func record(_ load: Load, of sender: Sender, in time: Micros) {
-    capacities[sender] = adapted(capacities[sender] ?? capacity, to: load, in: time)
+  mutating func updateEstimate(with load: Load, of sender: Sender, in time: Micros) {
+    capacities[sender] = adaptedCapacity(capacities[sender] ?? capacity, to: load, in: time)
   }
 
   /// A capacity falls at once and at most doubles, as a congestion window does.
-  private func adapted(_ capacity: Load, to load: Load, in time: Micros) -> Load {
+  private func adaptedCapacity(_ capacity: Load, to load: Load, in time: Micros) -> Load {
     func next(after limit: Int, executed: Int) -> Int {
       let possible = (span * UInt64(executed)).rawValue / max(1, time.rawValue)
       return max(1, min(Int(clamping: possible), 2 * max(executed, limit), Int(Int32.max)))

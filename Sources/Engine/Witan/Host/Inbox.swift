@@ -81,7 +81,7 @@ struct Inbox: Sendable {
   /// Returns the next action that verifies frames, or nil if none can start. The closure `verifier`
   /// returns nil for a frame that is no longer needed, which is then dropped unverified.
   mutating func next(verifier: ([UInt8], Label) -> Verifier?) -> HostAction? {
-    while let (frame, label) = take(from: 0) ?? take(from: 1) {
+    while let (frame, label) = takeNextFrame(from: 0) ?? takeNextFrame(from: 1) {
       guard let verifier = verifier(frame, label) else { continue }
       if let action = beginCheck(Unchecked(frame: frame, label: label, verifier: verifier)) {
         return action
@@ -96,10 +96,10 @@ struct Inbox: Sendable {
     return .checkInBackground(part)
   }
 
-  mutating func finish(_ label: Label) { addLoad(of: label, times: -1) }
+  mutating func recordCheckEnd(of label: Label) { addLoad(of: label, times: -1) }
 
   /// The next frame for which some thread has room.
-  private mutating func take(from side: Int) -> (frame: [UInt8], label: Label)? {
+  private mutating func takeNextFrame(from side: Int) -> (frame: [UInt8], label: Label)? {
     guard !sides[side].waiting.isEmpty else { return nil }
     let laneLimit = AdmissionLimits.signaturesPerThread * max(1, threads - 1)
     let hasRoom =

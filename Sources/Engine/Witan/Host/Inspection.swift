@@ -9,7 +9,7 @@ extension Replica {
 
   private var violatedSlotInvariant: String? {
     if let vote = ownSeat.flatMap({
-      checkpoints.votes(of: $0).first { endsEpoch(before: $0.sequence) }
+      checkpoints.votes(of: $0).first { mayEndEpoch(before: $0.sequence) }
     }) {
       return "it has a vote for the checkpoint at \(vote.sequence), beyond the end of its epoch"
     }

@@ -6,7 +6,7 @@ struct JournalDisk: Sendable {
 
   func isHanging(at now: Micros) -> Bool { write.map { now - $0.began > .seconds(5) } ?? false }
 
-  mutating func begin(_ action: HostAction, at now: Micros) {
+  mutating func recordWriteStart(of action: HostAction, at now: Micros) {
     let isAppend = if case .write = action { true } else { false }
     write = (now, isAppend, isFull: false)
   }
@@ -16,7 +16,7 @@ struct JournalDisk: Sendable {
   /// Records the end of the write. Returns its duration if it was an append to the journal, and nil
   /// for a rewrite or a write to the archive.
   @discardableResult
-  mutating func end(at now: Micros) -> Micros? {
+  mutating func recordWriteEnd(at now: Micros) -> Micros? {
     write.take().flatMap { $0.isAppend ? now - $0.began : nil }
   }
 }

@@ -56,7 +56,9 @@ struct Queries: Sendable {
     }
   }
 
-  mutating func open(_ entry: Entry, on basis: Basis, reading root: Digest = .zero) -> QueryTicket {
+  mutating func markInProgress(_ entry: Entry, on basis: Basis, reading root: Digest = .zero)
+    -> QueryTicket
+  {
     let query = entry.query
     open[Name(query: query.digest, connection: entry.connection)] = (entry, basis, root)
     let isAttested = if case .attested = basis { true } else { false }
@@ -69,7 +71,7 @@ struct Queries: Sendable {
   var roots: [Digest] { Set(retained + open.values.map(\.root)).subtracting([.zero]).sorted() }
 
   /// Removes an answered query. Returns nil if it isn't open.
-  mutating func close(_ ticket: QueryTicket, cost: Int) -> (entry: Entry, basis: Basis)? {
+  mutating func markAnswered(_ ticket: QueryTicket, cost: Int) -> (entry: Entry, basis: Basis)? {
     let name = Name(query: ticket.query, connection: ticket.connection)
     guard let (entry, basis, _) = open.removeValue(forKey: name) else { return nil }
     waiting.charge(cost, to: entry.address)

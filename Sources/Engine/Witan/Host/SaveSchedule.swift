@@ -8,7 +8,7 @@ struct SaveSchedule: Sendable {
   /// Records the start of a job, and returns how long to delay it. The member's index (`seat`)
   /// determines its group. The delay is only a small part of the time for which the worker was
   /// idle, or checkpoints would fall behind and the window would fill up.
-  mutating func begin(as seat: Seat?, at now: Micros) -> Micros {
+  mutating func beginJobWithDelay(as seat: Seat?, at now: Micros) -> Micros {
     let (began, ended) = lastJob
     let step = min((ended - began) * 3, (now - ended) / 10, .milliseconds(50))
     lastJob.began = now + step * UInt64((seat?.index ?? 0) % 4)
@@ -21,5 +21,5 @@ struct SaveSchedule: Sendable {
 
   var lastDuration: Micros { lastJob.ended - lastJob.began }
 
-  mutating func end(at now: Micros) { lastJob.ended = now }
+  mutating func recordJobEnd(at now: Micros) { lastJob.ended = now }
 }

@@ -17,11 +17,11 @@ package struct SlotProgress: Sendable {
 extension Replica {
   /// The slots after the stable checkpoint that have a block or a vote.
   package var slotProgress: [SlotProgress] {
-    window.sequences.map { SequenceNumber($0) }.filter(window.contains).map(progress(at:))
+    window.sequences.map { SequenceNumber($0) }.filter(window.contains).map(progressReport(at:))
       .filter { $0.block != nil || !$0.prepares.isEmpty || !$0.commits.isEmpty }
   }
 
-  private func progress(at sequence: SequenceNumber) -> SlotProgress {
+  private func progressReport(at sequence: SequenceNumber) -> SlotProgress {
     let slot = window[sequence]
     let block = slot.decidedDigest ?? slot.proposedDigest ?? slot.lockDigest
     func voters(_ tally: VoteTally) -> [ReplicaID] {

@@ -48,9 +48,9 @@ struct StateJobs: Sendable {
     fetching.map { $0.pages.reduce(0) { $0 + $1.bytes.count } > Self.storeLimit } ?? false
   }
 
-  mutating func save(_ checkpoint: UnsavedCheckpoint) { unsaved.append(checkpoint) }
+  mutating func enqueueSave(of checkpoint: UnsavedCheckpoint) { unsaved.append(checkpoint) }
 
-  mutating func store(_ pages: [Page]) {
+  mutating func enqueueFetchedPages(_ pages: [Page]) {
     fetching = ((fetching?.pages ?? []) + pages, fetching?.target)
     transferSteps += 1
   }
@@ -71,7 +71,7 @@ struct StateJobs: Sendable {
 
   /// Starts the next job, a save before a fetch, and returns its action, or nil if there is no
   /// work. The job's garbage collection keeps the states whose roots are in `kept`.
-  mutating func begin(for replica: borrowing Replica, keeping kept: [Digest], at now: Micros)
+  mutating func beginNextJob(for replica: borrowing Replica, keeping kept: [Digest], at now: Micros)
     -> HostAction?
   {
     if !replica.isTrusted { unsaved = [] }
@@ -82,19 +82,19 @@ struct StateJobs: Sendable {
         maps[part].rebase(on: root, of: saved?.sequence.rawValue ?? 0)
       }
       let save = StateJob(.save(maps, kept: replica.transfer.isActive ? nil : kept))
-      return .work(save, after: Duration(schedule.begin(as: replica.ownSeat, at: now)))
+      return .work(save, after: Duration(schedule.beginJobWithDelay(as: replica.ownSeat, at: now)))
     }
     guard let (pages, target) = fetching.take() else { return nil }
     job = .fetch
     let own = replica.isTrusted ? saved?.roots ?? [] : []
     let fetch = StateJob(.fetch(pages, target: target, own: own, kept: kept))
-    return .work(fetch, after: Duration(schedule.begin(as: nil, at: now)))
+    return .work(fetch, after: Duration(schedule.beginJobWithDelay(as: nil, at: now)))
   }
 
   /// Records the end of the running job. Returns false if its result is outdated and must be
   /// ignored.
-  mutating func end(for replica: borrowing Replica, at now: Micros) -> Bool {
-    schedule.end(at: now)
+  mutating func recordJobEnd(for replica: borrowing Replica, at now: Micros) -> Bool {
+    schedule.recordJobEnd(at: now)
     switch exchange(&job, with: .none) {
     case .outdated: return false
     case .save: return replica.isTrusted

@@ -35,7 +35,7 @@ extension Journal {
     package init() {}
 
     package init(_ records: some Sequence<Record>) {
-      absorb(contentsOf: Array(records)[...])
+      replay(contentsOf: Array(records)[...])
     }
 
     package var sequenceCount: Int { slots.count }
@@ -78,15 +78,15 @@ extension Journal {
     /// The records about the whole replica are absorbed first, to find the latest certified state.
     /// Blocks, locks and decisions below that state can then be skipped. They make up most of a
     /// long journal, and no other record depends on them.
-    package mutating func absorb(contentsOf records: ArraySlice<Record>) {
-      for index in records.indices where records[index].sequence == nil { absorb(records[index]) }
+    package mutating func replay(contentsOf records: ArraySlice<Record>) {
+      for index in records.indices where records[index].sequence == nil { replay(records[index]) }
       let low = foundation?.summary.sequence ?? 0
       for index in records.indices {
-        if let sequence = records[index].sequence, sequence > low { absorb(records[index]) }
+        if let sequence = records[index].sequence, sequence > low { replay(records[index]) }
       }
     }
 
-    package mutating func absorb(_ record: Record) {
+    package mutating func replay(_ record: Record) {
       switch record {
       case .preparing(let view): preparing = view
       case .block(let block): updateSlot(at: block.header.height) { $0.add(block) }
@@ -100,14 +100,14 @@ extension Journal {
           slot.decided = certificate
           slot.forgetBlocks(butFor: slot.blocks.last?.digest)
         }
-      case .viewChange(let viewChange): collect(viewChange)
+      case .viewChange(let viewChange): collectForNewView(viewChange)
       case .opened(let newView):
         var opening = Opening(newView)
         for viewChange in gathered { _ = opening.add(viewChange) }
         opened = opening
         gathered = []
       case .leftView(let viewChange): left = viewChange
-      case .checkpoint(let record): absorb(record)
+      case .checkpoint(let record): replaySavedState(record)
       case .stable(let certificate):
         if certificate.sequence >= stable?.sequence ?? 0 { stable = certificate }
         setFoundationIfSaved(to: certificate)
@@ -116,7 +116,7 @@ extension Journal {
       }
     }
 
-    private mutating func absorb(_ image: CheckpointRecord) {
+    private mutating func replaySavedState(_ image: CheckpointRecord) {
       // Ignore a state that isn't later than `foundation`, the certified state from which a restart
       // begins.
       guard image.summary.sequence > foundation?.summary.sequence ?? 0 else { return }
@@ -136,7 +136,7 @@ extension Journal {
     /// Collects a view-change for the next `opened` record, and discards those of other views. Such
     /// leftovers exist if the replica crashed before it wrote their `opened` record, and later
     /// entered another view.
-    private mutating func collect(_ viewChange: ViewChange) {
+    private mutating func collectForNewView(_ viewChange: ViewChange) {
       let statement = viewChange.statement
       gathered.removeAll { other in
         other.signer == viewChange.signer || other.statement.view != statement.view
@@ -176,7 +176,7 @@ extension Journal {
       // Derive the change of members from the saved state, which names the next members. The
       // replica may have crashed before it wrote the separate `epoch` record.
       if certificate.endsEpoch, let members = image.nextMembers {
-        absorb(.epoch(EpochChange(certificate: certificate, members: members)))
+        replay(.epoch(EpochChange(certificate: certificate, members: members)))
       }
       let sequence = image.summary.sequence
       images.removeAll { $0.summary.sequence <= sequence && $0.summary.digest != digest }

@@ -77,7 +77,7 @@ struct JournalWriter: Sendable {
     appended += 1
     if record.isForAudits { unarchived.append(record) }
     if archivable > 1_024 + 4 * window { isArchiveDue = true }
-    fold.absorb(record)
+    fold.replay(record)
     if case .epoch(let change) = record {
       window = max(window, change.members.parameters?.window ?? 0)
     }

@@ -27,7 +27,7 @@ struct Lineage: Sendable {
 
   /// Adds a verified change. Returns false unless it leads to the epoch after the latest known one.
   mutating func add(_ change: EpochChange) -> Bool {
-    guard verifier.learn(change) else { return false }
+    guard verifier.addNextEpoch(from: change) else { return false }
     changes.append(change)
     return true
   }

@@ -17,7 +17,7 @@ extension Replica {
     // The new-view begins from a checkpoint at `base`, so all blocks up to there are already
     // decided, even if this replica doesn't have them yet. Refuse other proposals for them.
     if let base = openedBy?.newView.statement.sequence, sequence <= base { return .staleSequence }
-    if endsEpoch(before: sequence) { return storeEarlyMessage(message, or: .aboveWindow) }
+    if mayEndEpoch(before: sequence) { return storeEarlyMessage(message, or: .aboveWindow) }
     if let first = window[sequence].proposal {
       guard first.header.digest != digest else {
         return storeProposedBlock(proposal.body, into: &effects) ? nil : .duplicate
@@ -392,7 +392,7 @@ extension Replica {
       let header = window[sequence].proposedHeader,
       window[sequence].decidedDigest ?? header.digest == header.digest
     else { return false }
-    return followsAnchored(header)
+    return extendsLockedChain(header)
   }
 
   private mutating func lockAndSendCommit(at sequence: SequenceNumber, into effects: inout Effects)

@@ -75,7 +75,8 @@ extension Replica {
     }
     if storeBlockForNewView(block, into: &effects) { return nil }
     // A quorum's commits decide a block even if its proposal never arrived.
-    if window[sequence].proposal == nil, !window[sequence].isDecided, !endsEpoch(before: sequence),
+    if window[sequence].proposal == nil, !window[sequence].isDecided,
+      !mayEndEpoch(before: sequence),
       window[sequence].commits.digest(reaching: quorum, members: members) == block.digest
     {
       window[sequence].commits.setCountedBlock(block.digest, members: members)

@@ -206,7 +206,7 @@ extension Replica {
   /// in progress is abandoned, because it may rely on pages of the distrusted state.
   mutating func distrustAndFetchState(into effects: inout Effects) {
     execution.isTrusted = false
-    transfer.end()
+    transfer.endTransfer()
     sendManifestQueries(into: &effects)
   }
 }

@@ -10,7 +10,7 @@ extension Replica {
     let next = execution.executed.next
     guard execution.inFlight == nil, execution.isTrusted, !transfer.isInstalling,
       !awaitsSaves,
-      next <= window.high, !endsEpoch(before: next), window.isDecided(next),
+      next <= window.high, !mayEndEpoch(before: next), window.isDecided(next),
       let block = window[next].decidedBlock,
       parameters.missingSupport(ofRevision: revision) == nil
     else { return }
@@ -52,7 +52,7 @@ extension Replica {
     if let rejection = epochError(for: decision.certificate.epoch) { return rejection }
     // Refuse a block beyond a possible end of the epoch. The members may have changed there, and a
     // certificate from former members proves nothing about later blocks.
-    guard !endsEpoch(before: sequence) else { return .aboveWindow }
+    guard !mayEndEpoch(before: sequence) else { return .aboveWindow }
     checkForConflict(decision.certificate, into: &effects)
     guard sequence > execution.executed, !window.isDecided(sequence) else { return .duplicate }
     guard window.canStoreDecision(at: sequence) else { return .aboveWindow }

@@ -16,7 +16,7 @@ extension Replica {
   /// slot. In the second case that slot must be anchored, that is, chained to the stable
   /// checkpoint.
   @inline(__always)
-  mutating func followsAnchored(_ header: BlockHeader) -> Bool {
+  mutating func extendsLockedChain(_ header: BlockHeader) -> Bool {
     let previous = header.height.previous
     guard previous > window.low else {
       return previous == window.low && header.previous == position.lastBlock
@@ -31,7 +31,7 @@ extension Replica {
     guard let decided = window[sequence].decidedDigest, decided == window[sequence].lockDigest,
       let lock = window[sequence].lock
     else { return false }
-    return followsAnchored(lock.header)
+    return extendsLockedChain(lock.header)
   }
 
   /// Marks a decided slot as anchored, so that the following slots can become prepared. If its lock

@@ -36,7 +36,7 @@ extension Replica {
     // later epoch's state in the journal without its certificate. Signing that state as a member of
     // this epoch would prove this replica faulty.
     for summary in summaries
-    where window.contains(summary.sequence) && !endsEpoch(before: summary.sequence) {
+    where window.contains(summary.sequence) && !mayEndEpoch(before: summary.sequence) {
       let vote = sign(.checkpoint, view: 0, sequence: summary.sequence, digest: summary.digest)
       _ = checkpoints.add(vote, seat: seat, members: members)
     }
@@ -131,7 +131,7 @@ extension Replica {
     window[sequence].proposal?.isVotedFor = isLeader
     if let block = window[sequence].proposedBlock { effects.append(.proposed(block)) }
     guard case .prepared(let certificate)? = window[sequence].lock, certificate.view == view,
-      certificate.header.digest == digest, followsAnchored(certificate.header)
+      certificate.header.digest == digest, extendsLockedChain(certificate.header)
     else { return }
     // This replica prepared the block before the restart, so mark it as valid and prepared here.
     // `advanceSlots` might not get to that, because an earlier slot may end the view first.

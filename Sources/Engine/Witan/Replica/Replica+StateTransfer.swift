@@ -246,7 +246,7 @@ extension Replica {
       next = other
     }
     guard let summary = next.target.stable?.summary else { return nil }
-    transfer.begin(next.target, from: next.peer)
+    transfer.beginFetching(next.target, from: next.peer)
     effects.report(.transferBegan(summary.sequence))
     effects.append(.beginTransfer(summary))
     continueTransfer(into: &effects)
@@ -265,7 +265,7 @@ extension Replica {
   mutating func continueTransfer(into effects: inout Effects) {
     guard let certificate = transfer.certificate, !transfer.isInstalling else { return }
     if execution.executed >= certificate.sequence, execution.isTrusted {
-      transfer.end()
+      transfer.endTransfer()
       transfer.forgetOffers()
       timers.cancel(.fetch)
       return
@@ -338,7 +338,7 @@ extension Replica {
       target.low == sequence
     else { return .unexpectedAnswer }
     let summary = certificate.summary
-    transfer.end()
+    transfer.endTransfer()
     guard succeeded else { return nil }
     transfer.forgetOffers()
     timers.cancel(.fetch)

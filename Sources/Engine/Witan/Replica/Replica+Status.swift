@@ -65,7 +65,7 @@ extension Replica {
     // certificate to continue. Ask for the certificate itself, in a manifest, because members that
     // have it no longer keep the individual votes.
     let waitsForCertificate =
-      execution.executed >= window.high || endsEpoch(before: execution.executed.next)
+      execution.executed >= window.high || mayEndEpoch(before: execution.executed.next)
     // Also ask if the last executed block has a checkpoint that hasn't become stable here. In an
     // idle network, no later checkpoint will replace one whose votes this replica has missed.
     let lacksCertificate =

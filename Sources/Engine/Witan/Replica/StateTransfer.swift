@@ -149,7 +149,7 @@ struct StateTransfer: Sendable {
   mutating func forgetOffers() { offers = [] }
 
   /// Starts to fetch the state of this checkpoint.
-  mutating func begin(_ target: Position, from source: ReplicaID) {
+  mutating func beginFetching(_ target: Position, from source: ReplicaID) {
     // Remember which peers failed to answer for the previous target, and don't prefer such a peer
     // as the source. It may be the first to offer the new state, and then fail to serve that one
     // too.
@@ -157,7 +157,7 @@ struct StateTransfer: Sendable {
     self.source = unanswered[source] == nil ? source : nil
     askedOfSource = 0
     isTried = false
-    end()
+    endTransfer()
     self.target = target
   }
 
@@ -168,7 +168,7 @@ struct StateTransfer: Sendable {
   mutating func beginInstalling() { isInstalling = true }
 
   /// Ends the transfer: the state is installed, reached by execution, or given up.
-  mutating func end() {
+  mutating func endTransfer() {
     target = nil
     isInstalling = false
     isComplete = false

@@ -78,7 +78,7 @@ struct ForwardedCalls: Sendable {
 
   /// Returns the next call that the window has room for, and counts it as in flight.
   mutating func next(among members: Membership, byteLimit: Int, at now: Micros) -> Call? {
-    advance(to: now)
+    expireCallsAndGrowWindow(at: now)
     let free = Load(calls: window - total.calls, bytes: byteLimit - total.bytes)
     guard free.calls > 0, free.bytes > 0,
       var call = waiting.next(where: { [loads] sender, _ in
@@ -138,7 +138,7 @@ struct ForwardedCalls: Sendable {
     window = max(AdmissionLimits.forwardedCalls.lowerBound, min(window, 2 * total.calls) - 1)
   }
 
-  private mutating func advance(to now: Micros) {
+  private mutating func expireCallsAndGrowWindow(at now: Micros) {
     self.now = now
     while let number = flights.takeDue(at: now) { endFlight(of: number) }
     while let number = lingering.takeDue(at: now) { removeRoute(number) }
@@ -150,7 +150,7 @@ struct ForwardedCalls: Sendable {
     if window == largest { windowGrewAt = now }
   }
 
-  private mutating func count(copies: Int, of frame: [UInt8], for sender: UInt64) {
+  private mutating func addLoadInFlight(copies: Int, of frame: [UInt8], for sender: UInt64) {
     var load = loads[sender] ?? Load()
     load.calls += copies
     load.bytes += copies * frame.count
@@ -175,7 +175,7 @@ struct ForwardedCalls: Sendable {
     route.heard.removeAll(where: call.receivers.contains)
     route.inFlight = (call.frame, (route.inFlight?.copies ?? 0) + 1)
     routes[number] = route
-    count(copies: 1, of: call.frame, for: route.sender)
+    addLoadInFlight(copies: 1, of: call.frame, for: route.sender)
     lingering.remove(number)
     flights.remove(number)
     flights.add(number, at: now + AdmissionLimits.leastTimeLeft)
@@ -184,7 +184,7 @@ struct ForwardedCalls: Sendable {
   private mutating func endFlight(of number: UInt64) {
     guard let sender = routes[number]?.sender, let (frame, copies) = routes[number]?.inFlight.take()
     else { return }
-    count(copies: -copies, of: frame, for: sender)
+    addLoadInFlight(copies: -copies, of: frame, for: sender)
     flights.remove(number)
     lingering.add(number, at: now + AdmissionLimits.routeTime)
     if lingering.count > AdmissionLimits.forwardedCalls.upperBound,

@@ -43,7 +43,7 @@ extension Verifier {
       guard validationError(of: change) == nil else {
         throw .unknownEpoch(change.certificate.summary.epoch)
       }
-      learn(change)
+      addNextEpoch(from: change)
     }
   }
 }

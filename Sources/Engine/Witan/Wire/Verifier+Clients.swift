@@ -47,7 +47,7 @@ extension Verifier {
         throw .badCertificate(.unknownEpoch(change.certificate.epoch))
       }
       if let error = updated.validationError(of: change) { throw .badCertificate(error) }
-      updated.learn(change)
+      updated.addNextEpoch(from: change)
     }
     return updated
   }

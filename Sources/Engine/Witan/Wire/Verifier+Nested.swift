@@ -147,7 +147,7 @@ extension Verifier {
       if let known = updated.members(of: change.certificate.summary.epoch) {
         guard known == change.members else { throw .mismatch("the next members") }
       }
-      updated.learn(change)
+      updated.addNextEpoch(from: change)
     }
     return updated
   }

@@ -70,7 +70,7 @@ public struct Verifier: Sendable {
   /// Adds the epoch after the latest known one. The caller must have verified the change. Returns
   /// false, and changes nothing, if the change leads to any other epoch.
   @discardableResult
-  mutating func learn(_ change: EpochChange) -> Bool {
+  mutating func addNextEpoch(from change: EpochChange) -> Bool {
     let state = change.certificate.summary
     guard state.epoch == latestEpoch.next else { return false }
     terms[terms.count - 1].end = state

@@ -113,7 +113,8 @@ package struct Clients: RandomAccessCollection, Sendable {
     all[client].engine.handle(
       event, at: Moment(fabric.now, timeOfDay: Timestamp(firstTime + fabric.now)))
     while let action = all[client].engine.next() { perform(action, of: client, on: &fabric) }
-    windows[addresses[client], default: SendWindow()].update(client, with: all[client].engine)
+    windows[addresses[client], default: SendWindow()].recordBytesInFlight(
+      of: client, with: all[client].engine)
     // Schedule the timer only if it is due before the one that is already set. A timer that fires
     // too early is harmless: the engine finds nothing to do, and the timer is set again.
     guard let due = all[client].engine.timerDueMicros, due < all[client].timerDue ?? Micros(.max)

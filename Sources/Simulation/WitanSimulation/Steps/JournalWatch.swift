@@ -8,7 +8,7 @@ struct JournalWatch: Sendable {
   private var journal = Journal.Recovery()
   private var uncompared = 0
 
-  init(_ records: [Journal.Record] = []) { for record in records { journal.absorb(record) } }
+  init(_ records: [Journal.Record] = []) { for record in records { journal.replay(record) } }
 
   /// Adds a write that is beginning to the copy of the journal. Returns descriptions of what a
   /// restart during or after the write would get wrong.
@@ -22,7 +22,7 @@ struct JournalWatch: Sendable {
     for case (let end, .checkpoint(let own)) in records.enumerated()
     where !isWhole && own.summary.epoch > journal.foundation?.summary.epoch ?? 0 {
       var partial = journal
-      partial.absorb(contentsOf: records[...end])
+      partial.replay(contentsOf: records[...end])
       guard let problem = host.violatedInvariant(afterRestartFrom: partial) else { continue }
       problems.append("after a crash during this write, \(problem)")
     }
@@ -43,7 +43,7 @@ struct JournalWatch: Sendable {
   /// view ends or a checkpoint is taken, and those writes are always compared.
   private mutating func absorb(_ records: [Journal.Record], isWhole: Bool) -> Bool {
     if isWhole { journal = Journal.Recovery() }
-    for record in records { journal.absorb(record) }
+    for record in records { journal.replay(record) }
     let isDue =
       isWhole || uncompared >= 4 + journal.sequenceCount / 2
       || records.contains { $0.sequence == nil }

@@ -70,7 +70,7 @@ struct JournalCase: DrawnCase {
       Journal.Recovery(compacted).compacted == compacted, "compaction",
       "compacting twice changes the journal")
     var single = Journal.Recovery()
-    for record in records { single.absorb(record) }
+    for record in records { single.replay(record) }
     try expect(
       single.compacted == compacted, "order",
       "record by record, \(single.compacted.count) records remain instead of \(compacted.count)")

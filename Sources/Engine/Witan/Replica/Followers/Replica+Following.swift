@@ -177,8 +177,8 @@ extension Replica {
 
   /// Applies the held checkpoint certificates that have become usable. Renews the subscription,
   /// which confirms the received blocks, before the source reaches the limit of what it may send.
-  mutating func adoptCertificatesAndResubscribe(into effects: inout Effects) {
-    adoptHeldCertificates(into: &effects)
+  mutating func adoptCheckpointsAndResubscribe(into effects: inout Effects) {
+    adoptHeldCheckpoints(into: &effects)
     guard isFollower, let last = following.subscription else { return }
     let received = lastReceivedBlock()
     let needsRoom =
@@ -205,7 +205,7 @@ extension Replica {
     if following.certificates.count > parameters.window { following.certificates.removeLast() }
   }
 
-  private mutating func adoptHeldCertificates(into effects: inout Effects) {
+  private mutating func adoptHeldCheckpoints(into effects: inout Effects) {
     guard execution.isTrusted else { return }
     let low = position.low
     let epoch = position.epoch

@@ -30,7 +30,7 @@ extension Replica {
     }
     while true {
       let missing = Selection(of: changes, chain: chain).headers.filter { header in
-        isMissing(header)
+        lacksBlock(header)
           && !quorum.includesCorrect(power(of: changes.filter { $0.isLocked(on: header) }))
       }
       guard let first = missing.first else { return changes }
@@ -49,7 +49,7 @@ extension Replica {
     members.power(of: changes.lazy.map(\.signer))
   }
 
-  private mutating func isMissing(_ header: BlockHeader) -> Bool {
+  private mutating func lacksBlock(_ header: BlockHeader) -> Bool {
     window.contains(header.height) && window[header.height].block(header.digest) == nil
   }
 
@@ -57,7 +57,7 @@ extension Replica {
   /// block wasn't requested. Each member's view-change can cause one request for each sequence,
   /// which is why a slot may hold about one block for each member.
   mutating func storeBlockForNewView(_ block: Block, into effects: inout Effects) -> Bool {
-    guard phase == .changingView, isLeader, isMissing(block.header),
+    guard phase == .changingView, isLeader, lacksBlock(block.header),
       viewChanges.requestedBlocks.remove(block.digest) != nil
     else { return false }
     window[block.header.height].add(block, limit: members.count + 2)
@@ -85,14 +85,14 @@ extension Replica {
       .newView, NewViewBody(viewChanges: gathered.map(\.signed), proposals: proposals), view: view,
       sequence: selection.base)
     let opened = OpenedView(newView: newView, viewChanges: gathered)
-    persist(opened, into: &effects)
+    persistNewView(opened, into: &effects)
     effects.append(.send(.newView(newView), to: nil))
     enterView(opened, into: &effects)
   }
 
   /// Writes a new-view to the journal after its view-changes, so that a crash can't leave the
   /// new-view without them.
-  private func persist(_ opened: OpenedView, into effects: inout Effects) {
+  private func persistNewView(_ opened: OpenedView, into effects: inout Effects) {
     for viewChange in opened.viewChanges { effects.append(.persist(.viewChange(viewChange))) }
     effects.append(.persist(.opened(opened.newView)))
   }
@@ -108,7 +108,7 @@ extension Replica {
         known.statement != statement
       else { return .duplicate }
       storeAndSendEvidence(.conflict(known.signed, newView.signed), into: &effects)
-      abandonView(.equivocated, into: &effects)
+      leaveViewOfFaultyLeader(.equivocated, into: &effects)
       return .equivocation
     }
     for named in newView.body.viewChanges { checkForConflict(named, into: &effects) }
@@ -144,21 +144,22 @@ extension Replica {
   ) -> MessageError? {
     if let error = verifier.validationError(of: opened.newView, restingOn: opened.viewChanges) {
       waitFor(view: opened.newView.statement.view, into: &effects)
-      abandonView(.broke(error), into: &effects)
+      leaveViewOfFaultyLeader(.broke(error), into: &effects)
       return error
     }
     for viewChange in opened.viewChanges {
       guard let seat = members.seat(of: viewChange.signer) else { continue }
       checkForOmission(viewChange, seat: seat, into: &effects)
     }
-    persist(opened, into: &effects)
+    persistNewView(opened, into: &effects)
     enterView(opened, into: &effects)
     return nil
   }
 
   /// Gives up the current or awaited view because its leader is proven faulty, and asks for the
   /// next one.
-  private mutating func abandonView(_ suspicion: Suspicion, into effects: inout Effects) {
+  private mutating func leaveViewOfFaultyLeader(_ suspicion: Suspicion, into effects: inout Effects)
+  {
     viewChanges.awaited = nil
     sendViewChange(for: view.next, because: suspicion, into: &effects)
   }

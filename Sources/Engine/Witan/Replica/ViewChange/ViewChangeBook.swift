@@ -30,7 +30,7 @@ struct ViewChangeBook: Sendable {
 
   /// Clears the state that belongs to one view change, when the replica leaves or enters a view.
   /// The members' view-changes are kept.
-  mutating func endView() {
+  mutating func clearViewChangeProgress() {
     awaited = nil
     openingSince = nil
     requestedBlocks.removeAll()

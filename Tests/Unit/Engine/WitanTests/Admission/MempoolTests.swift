@@ -20,7 +20,7 @@ struct MempoolTests {
     to mempool: inout Mempool
   ) -> [UInt64] {
     let request = request(number, of: number, bytes: bytes)
-    defer { mempool.admit(request.digest, at: now) }
+    defer { mempool.markAdmitted(request.digest, at: now) }
     return mempool.add(request, from: .address(machine), at: now).map(\.number)
   }
 
@@ -109,7 +109,7 @@ struct MempoolTests {
     #expect(
       mempool.ready == 0
         && mempool.recordProposed([requests[2].digest], pace: ExecutionPace(), at: 7).isEmpty)
-    for request in requests { mempool.admit(request.digest, at: 7) }
+    for request in requests { mempool.markAdmitted(request.digest, at: 7) }
     #expect(mempool.ready == 2)
     let stranger = request(9, of: 1).digest
     #expect(
@@ -131,10 +131,10 @@ struct MempoolTests {
     let requests = (0..<4).map { request(UInt64($0), of: 1) }
     for request in requests {
       _ = mempool.add(request, at: 0)
-      mempool.admit(request.digest, at: 20)
+      mempool.markAdmitted(request.digest, at: 20)
     }
     func overdue(at now: Micros) -> Mempool.OverdueRequests {
-      mempool.overdue(at: now, after: 100, again: 1_000, among: 4) { $0 == requests[3] }.overdue
+      mempool.findOverdue(at: now, after: 100, again: 1_000, among: 4) { $0 == requests[3] }.overdue
     }
     var early = overdue(at: 119)
     #expect(early.requests.isEmpty && !early.isOverdue)
@@ -156,15 +156,15 @@ struct MempoolTests {
     for number in UInt64(0)..<1_000 {
       let request = request(number, of: number)
       _ = mempool.add(request, at: 0)
-      mempool.admit(request.digest, at: 0)
+      mempool.markAdmitted(request.digest, at: 0)
     }
-    let (overdue, void) = mempool.overdue(at: 9, after: 1, again: 1, among: 4) { _ in false }
+    let (overdue, void) = mempool.findOverdue(at: 9, after: 1, again: 1, among: 4) { _ in false }
     #expect(overdue.requests.count == 64 && void.isEmpty)
     // The leader works through a long backlog, and then stops.
     _ = mempool.recordProposed(
       (0..<200).map { request($0, of: $0).digest }, pace: ExecutionPace(), at: .seconds(2))
     let counts = [true, true, false].map { hasProgress in
-      mempool.overdue(at: .seconds(2), after: 1, again: 1, among: 4, hasProgress: hasProgress) {
+      mempool.findOverdue(at: .seconds(2), after: 1, again: 1, among: 4, hasProgress: hasProgress) {
         _ in false
       }
       .overdue.requests.count

@@ -308,7 +308,7 @@ struct BudgetTests {
         client: SimulatedAuthority(seed: number).signer(0).publicKey, number: number, expiry: 9,
         operations: [[1]], signature: Signature())
       _ = mempool.add(request, from: .address(machine), at: 0)
-      mempool.admit(request.digest, at: 0)
+      mempool.markAdmitted(request.digest, at: 0)
       digests.append(request.digest)
     }
     // Each block has the budget for one request.

@@ -84,7 +84,7 @@ extension ManualCluster {
   ) {
     for request in requests {
       _ = nodes[index].host.engine.mempool.add(request, from: sender, at: now)
-      nodes[index].host.engine.mempool.admit(request.digest, at: now)
+      nodes[index].host.engine.mempool.markAdmitted(request.digest, at: now)
       nodes[index].host.hosted.queue.append(request, from: .address(0), rulings: Rulings())
     }
   }

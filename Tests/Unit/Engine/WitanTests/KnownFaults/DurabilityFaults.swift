@@ -33,11 +33,11 @@ struct DurabilityFaults {
     let cluster = try eventfulRun()
     for node in cluster.nodes {
       var recordByRecord = Journal.Recovery()
-      for record in node.records { recordByRecord.absorb(record) }
+      for record in node.records { recordByRecord.replay(record) }
       for cut in (0...node.records.count).sweep(every: 3) {
         var inParts = Journal.Recovery()
-        inParts.absorb(contentsOf: node.records[..<cut])
-        inParts.absorb(contentsOf: node.records[cut...])
+        inParts.replay(contentsOf: node.records[..<cut])
+        inParts.replay(contentsOf: node.records[cut...])
         #expect(inParts.compacted == recordByRecord.compacted)
       }
       for cut in stride(from: 0, through: node.records.count, by: 3) {
@@ -77,7 +77,7 @@ struct DurabilityFaults {
           let whole = Journal.Recovery(node.records.prefix(cut))
           var rewritten = Journal.Recovery(whole.compacted)
           #expect(rewritten.compacted == whole.compacted)
-          rewritten.absorb(contentsOf: node.records[cut...])
+          rewritten.replay(contentsOf: node.records[cut...])
           #expect(rewritten.foundation == foundation)
         }
       }

@@ -5,7 +5,7 @@ import WitanCrypto
 
 /// F29, F35, F36 and F49: epoch changes. Each test names the changes to the core that turn it red.
 struct EpochFaults {
-  // Red if `learn` accepts only certificates of the current epoch.
+  // Red if `onPeerCheckpointCertificate` accepts only certificates of the current epoch.
   @Test("F29: a replica that lost an epoch's last votes enters the next by certificate")
   func f29LostVotesAtTheEnd() throws {
     var cluster = try ManualCluster(faulty: [3]) { $0.epochLength = 4 }

@@ -196,7 +196,7 @@ struct StateFaults {
     try #require(cluster.nodes[3].job != nil)
     offered(&cluster, at: 20)
     #expect(cluster[3].transfer.certificate?.sequence == 4, "the first transfer continues")
-    cluster.nodes[3].replica.transfer.end()
+    cluster.nodes[3].replica.transfer.endTransfer()
     offered(&cluster, at: 20)
     cluster.nodes[3].worksSlowly = false
     cluster.finishJob(at: 3)

@@ -133,7 +133,8 @@ struct BookkeepingTests {
         }
         return costs.compactMap { cost in
           guard let entry = queries.next() else { return nil }
-          return queries.close(queries.open(entry, on: .executed), cost: cost)?.entry.address
+          return queries.markAnswered(queries.markInProgress(entry, on: .executed), cost: cost)?
+            .entry.address
         }
       }
       #expect(order(connectionOffset: 0) == order(connectionOffset: 1))
@@ -151,7 +152,7 @@ struct BookkeepingTests {
       }
       let history = ExecutionHistory(in: Journal.Recovery(records))
       for number in UInt64(1)...6 {
-        let found = history.doubtfulNumber(covering: network.request(number), after: 0)
+        let found = history.numberPossiblyExecuted(covering: network.request(number), after: 0)
         #expect(found == numbers.filter { $0 >= number }.max())
       }
     }

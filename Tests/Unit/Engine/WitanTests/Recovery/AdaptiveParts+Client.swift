@@ -158,12 +158,12 @@ struct SharedWindow: AdaptivePart {
     let senders = (0..<16).filter { client in
       var engine = idle
       window.configure(&engine, of: client)
-      if !engine.isHeldBack { window.update(client, with: sending) }
+      if !engine.isHeldBack { window.recordBytesInFlight(of: client, with: sending) }
       return !engine.isHeldBack
     }
     for client in senders {
-      if isRefused() { window.update(client, with: refused) }
-      window.update(client, with: idle)
+      if isRefused() { window.recordBytesInFlight(of: client, with: refused) }
+      window.recordBytesInFlight(of: client, with: idle)
     }
     lastCount = senders.count
   }

@@ -76,9 +76,9 @@ struct ExecutionLead: AdaptivePart {
   init() throws { executions = try Self.executions.get() }
 
   private mutating func execute(_ execution: Execution, in span: Micros) {
-    pace.begin(at: now)
+    pace.recordExecutionStart(at: now)
     now = now + span
-    pace.end(execution, agreementTime: .milliseconds(10), at: now)
+    pace.recordExecutionEnd(of: execution, agreementTime: .milliseconds(10), at: now)
   }
 
   mutating func disturb(_ draw: inout Draw) {
@@ -109,8 +109,8 @@ struct SaveDelays: AdaptivePart {
 
   private mutating func save(after pause: Micros, in span: Micros) {
     now = now + pause
-    now = now + schedule.begin(as: Seat(3), at: now) + span
-    schedule.end(at: now)
+    now = now + schedule.beginJobWithDelay(as: Seat(3), at: now) + span
+    schedule.recordJobEnd(at: now)
   }
 
   mutating func disturb(_ draw: inout Draw) { save(after: draw.span(), in: draw.span()) }
@@ -119,7 +119,7 @@ struct SaveDelays: AdaptivePart {
 
   var abnormality: String? {
     var next = schedule
-    let found = (next.begin(as: Seat(3), at: now + .seconds(1)), schedule.dueAt - now)
+    let found = (next.beginJobWithDelay(as: Seat(3), at: now + .seconds(1)), schedule.dueAt - now)
     return found == (.milliseconds(90), .milliseconds(90)) ? nil : "\(found)"
   }
 }
@@ -143,7 +143,7 @@ struct MempoolOverload: AdaptivePart {
     number += 1
     let request = network.request(number)
     return mempool.add(request, from: sender, at: now).isEmpty
-      && mempool.admit(request.digest, at: now)
+      && mempool.markAdmitted(request.digest, at: now)
   }
 
   private mutating func execute(_ count: Int) {
@@ -172,7 +172,7 @@ struct MempoolOverload: AdaptivePart {
       return "it refuses \(refused)"
     }
     let span = Micros.milliseconds(50)
-    let (overdue, _) = copy.mempool.overdue(
+    let (overdue, _) = copy.mempool.findOverdue(
       at: now + span, after: span, again: span, among: 4, hasProgress: true
     ) { _ in false }
     return overdue.requests.count == Self.senders.count ? nil : "it still waits for a backlog"
@@ -229,7 +229,7 @@ struct TransferTimeouts: AdaptivePart {
     guard let target = Position(after: state, members: network.members, of: network.genesis) else {
       throw FormatError.invalid("position")
     }
-    transfer.begin(target, from: 0)
+    transfer.beginFetching(target, from: 0)
     transfer.addMissingPages(Self.pages.dropFirst().map(\.digest))
   }
 

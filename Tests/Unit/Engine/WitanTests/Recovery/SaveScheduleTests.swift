@@ -12,10 +12,10 @@ struct SaveScheduleTests {
       var (schedule, now) = (SaveSchedule(), Micros.seconds(1))
       // A delay doesn't count as part of a save, and so doesn't grow.
       for round in 0..<3 {
-        let delay = schedule.begin(as: Seat(index), at: now)
+        let delay = schedule.beginJobWithDelay(as: Seat(index), at: now)
         #expect(delay == .milliseconds(round == 0 ? 0 : step * UInt64(index % 4)))
         now = now + delay + .milliseconds(saving)
-        schedule.end(at: now)
+        schedule.recordJobEnd(at: now)
         now = now + .milliseconds(idle)
       }
     }

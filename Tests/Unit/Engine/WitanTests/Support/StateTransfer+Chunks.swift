@@ -13,7 +13,7 @@ extension StateTransfer {
   /// Begins a transfer that lacks up to 400 full chunks.
   mutating func begin(_ target: Position?, chunks: Int, from source: ReplicaID) {
     guard let target else { return }
-    begin(target, from: source)
+    beginFetching(target, from: source)
     addMissingPages(Array(Self.digests[..<(chunks * Bounds.chunkPages)]))
   }
 

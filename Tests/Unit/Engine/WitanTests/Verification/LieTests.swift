@@ -115,7 +115,7 @@ struct LieTests {
   {
     let (network, messages) = try GoldenVector.messages(realScheme: nil)
     var verifier = network.verifier
-    verifier.learn(try network.renewal(in: 1, at: 64))
+    verifier.addNextEpoch(from: try network.renewal(in: 1, at: 64))
     let relayable: Set<StatementKind> = [
       .prePrepare, .prepare, .commit, .checkpoint, .viewChange, .newView, .evidence, .endorsement,
     ]

@@ -39,7 +39,7 @@ struct ManifestTests {
 
   private func verifier(knowing count: Int) -> Verifier {
     var verifier = network.verifier
-    for change in changes.prefix(count - 1) { verifier.learn(change) }
+    for change in changes.prefix(count - 1) { verifier.addNextEpoch(from: change) }
     return verifier
   }
 
@@ -135,10 +135,10 @@ struct ManifestTests {
   @Test("A verifier learns epochs in order and keeps the latest sixteen")
   func learning() throws {
     var verifier = network.verifier
-    verifier.learn(changes[1])
+    verifier.addNextEpoch(from: changes[1])
     #expect(verifier.latestEpoch == 0, "a step that doesn't follow isn't learned")
     for epoch in UInt64(0)..<20 {
-      verifier.learn(network.change(from: Epoch(epoch), to: network.members))
+      verifier.addNextEpoch(from: network.change(from: Epoch(epoch), to: network.members))
     }
     #expect(verifier.latestEpoch == 20)
     #expect(verifier.members(of: 4) == nil && verifier.members(of: 5) == network.members)

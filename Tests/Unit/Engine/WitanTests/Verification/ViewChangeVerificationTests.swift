@@ -135,7 +135,7 @@ struct ViewChangeVerificationTests {
     let next = try Membership(network.members.members + [network.member(4)])
     let change = network.change(to: next)
     var verifier = network.verifier
-    verifier.learn(change)
+    verifier.addNextEpoch(from: change)
     let bare = network.viewChange(to: 1, by: 4, epoch: 1)
     #expect(
       rejection(of: bare, verifier: verifier)

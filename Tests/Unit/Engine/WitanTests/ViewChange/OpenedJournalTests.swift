@@ -64,7 +64,7 @@ struct OpenedJournalTests {
         var recovery = Journal.Recovery(before + entering[..<rewrittenAt])
         recovery = Journal.Recovery(
           try recovery.compacted.map { try Journal.Record(decoding: $0.encoded) })
-        for record in entering[rewrittenAt..<count] { recovery.absorb(record) }
+        for record in entering[rewrittenAt..<count] { recovery.replay(record) }
         recovery = Journal.Recovery(recovery.compacted)
         let replica = replica(recovery)
         let isOpen = entering[..<count].contains { if case .opened = $0 { true } else { false } }
@@ -87,13 +87,13 @@ struct OpenedJournalTests {
       for view in [UInt64(9), 7] {
         for id in 0...2 {
           let lock = cluster.lock(cluster.blocks(1...1, client: UInt64(round))[0], by: [1, 2])
-          recovery.absorb(.viewChange(cluster.viewChange(to: View(view), by: id, locks: [lock])))
+          recovery.replay(.viewChange(cluster.viewChange(to: View(view), by: id, locks: [lock])))
         }
       }
     }
     let count = Journal.Recovery(before).compacted.count
     #expect(recovery.compacted.count == count + 3)
-    for record in entering { recovery.absorb(record) }
+    for record in entering { recovery.replay(record) }
     #expect(recovery.compacted.count == Journal.Recovery(before + entering).compacted.count)
     #expect(try shown(recovery) == 3)
   }
