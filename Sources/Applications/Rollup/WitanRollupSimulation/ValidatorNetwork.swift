@@ -97,7 +97,7 @@ public struct ValidatorNetwork {
     return validator
   }
 
-  /// Throws a ``Violation`` if a correct validator's state is wrong.
+  /// Throws a ``ViolationError`` if a correct validator's state is wrong.
   public mutating func run(slots: UInt64) throws {
     for step in 0..<10 * slots {
       if step.isMultiple(of: 10) { try beginSlot() }

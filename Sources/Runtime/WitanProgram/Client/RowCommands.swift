@@ -121,7 +121,7 @@ struct RowCommands: Sendable {
 
   private var merkleProof: Command {
     .client(
-      "merkle-proof", "write a Merkle proof of a public row, of its absence, or of a range",
+      "merkle-proof", "write a Merkle proof of public rows, or their absence",
       discussion: ["Anyone can check it with witan client verify and the genesis."] + discussion,
       options: Options(),
       parameters: Self.range + [.option("out", \.out, .file, "new file for the proof; required")],
