@@ -47,7 +47,7 @@ struct AuditCommand: Sendable {
         return [
           Fact("file", .string(path), "certified block"), .verdict("valid", reason == nil),
           Fact("block", .unsigned(block.header.height.rawValue), "block"),
-          Fact("fault", .optional(reason, JSON.string), "reason"),
+          Fact("reason", .optional(reason, JSON.string), "reason"),
         ]
       })
     if try Self.reportFork(of: valid.map(\.certificate), verifier, archives: archives ?? [], output)

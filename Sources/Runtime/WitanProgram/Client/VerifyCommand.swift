@@ -87,7 +87,7 @@ struct VerifyCommand: Sendable {
         }
       } catch let error where !(error is WitanError) { problem = try options.explain(error) }
       let facts =
-        content?.facts ?? [.verdict("valid", false), Fact("fault", "\(problem)", "reason")]
+        content?.facts ?? [.verdict("valid", false), Fact("reason", "\(problem)", "reason")]
       if number > 0 { output.line() }
       output.show([Fact("file", .string(path), "file")] + facts)
       areGood = areGood && content?.isRefusal == false
