@@ -101,7 +101,7 @@ public struct FalseVote: Equatable, Sendable, CodableAsBytes {
     case notMember(ReplicaID)
     /// The signature is wrong.
     case badSignature
-    /// The evidence shows no fault in the requests.
+    /// The requests that the evidence includes are valid.
     case validBlock
 
     public var description: String {
@@ -110,7 +110,7 @@ public struct FalseVote: Equatable, Sendable, CodableAsBytes {
       case .otherBlock: "the statement is about another block"
       case .notMember(let id): "\(id) wasn't a member of that epoch"
       case .badSignature: "the signature isn't the signer's"
-      case .validBlock: "it shows no fault in the included requests"
+      case .validBlock: "the included requests are valid"
       }
     }
   }
