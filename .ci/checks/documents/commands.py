@@ -28,7 +28,7 @@ PAGES = {
     "Embedding": ("", OF_EXAMPLE),
     "History": ("", {r"^witan client .* (delete colour|size small)": r"\g<0>; sleep 1"}),
     "Ledger": ("", {"^(.*)# exits with 1": r"if \1; then false; fi",
-                    "witan node backup": r"sleep 2; \g<0>", "witan cluster --data bad": r"stop; \g<0>"}),
+                    "witan node backup": r"sleep 2; \g<0>", "witan cluster --data (bad|lazy)": r"stop; \g<0>"}),
     "Fuzzing": (f"ln -s '{top}/Tests' .; mkdir parts", {
         "10m": "2s --shrink 10", r"(witan campaign --count) 100000(.*) #.*": r"for INDEX in {1..64}; do \1 64\2; done"}),
     "Nodes": ("", {".* submit colour blue": r"\g<0>; sleep 1"}),
