@@ -25,6 +25,7 @@ import WitanText
 
   private func folder(_ index: Int) -> String { "\(network.folder)/history-\(index)" }
 
+  /// A quorum answers without the slowest node, so this waits until that one has the blocks too.
   private func run(
     besides offline: Set<ReplicaID> = [],
     _ body: (ApplicationClient<Guestbook>, [Node<Guestbook>]) async throws -> Void
@@ -37,6 +38,11 @@ import WitanText
         ApplicationClient(
           genesis: network.genesis, peers: network.addresses, key: key, timeout: .minutes(10)),
         nodes)
+      let online = Set(network.addresses.keys).subtracting(offline).map { nodes[Int($0.rawValue)] }
+      let last = online.map(\.status.executed).max() ?? 0
+      while online.contains(where: { $0.status.executed < last }) {
+        try await Task.sleep(for: .milliseconds(20))
+      }
     }
   }
 
