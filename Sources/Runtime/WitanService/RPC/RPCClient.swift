@@ -8,9 +8,9 @@ public struct RPCClient: Sendable, CustomStringConvertible {
   package let address: Address
   private let path: String
   public var token: String?
+  var timeout: Micros = .seconds(10)
 
   private static let answerLimit = 32 << 20
-  private static let timeout: Micros = .seconds(10)
 
   /// Takes a URL like `http://127.0.0.1:8600`.
   public init(url: String) throws(WitanError) {
@@ -72,7 +72,7 @@ public struct RPCClient: Sendable, CustomStringConvertible {
     }
     var response: [UInt8] = []
     var buffer = [UInt8](repeating: 0, count: 1 << 16)
-    let deadline = SystemClock.uptime + Self.timeout
+    let deadline = SystemClock.uptime + timeout
     while case let count = witan_read(socket, &buffer, buffer.count), count != 0 {
       guard count > 0, SystemClock.uptime < deadline else { throw failure("it doesn't answer") }
       guard response.count < Self.answerLimit else { throw failure("its answer is too long") }
@@ -87,7 +87,7 @@ public struct RPCClient: Sendable, CustomStringConvertible {
   private func connect() throws(WitanError) -> Int32 {
     let peer: SocketAddress
     do { peer = try address.resolved() } catch { throw failure("\(error)") }
-    let socket = witan_connect(peer.raw, Int32(Self.timeout.rawValue / 1_000_000))
+    let socket = witan_connect(peer.raw, Int32(timeout.rawValue / 1_000_000))
     guard socket >= 0 else { throw failure(String(cString: witan_strerror(witan_errno()))) }
     return socket
   }

@@ -100,6 +100,8 @@ private struct Visitor {
   {
     var client = try RPCClient(url: url)
     client.token = token
+    // The door's calls are tasks, and other tests may hold all threads for minutes.
+    client.timeout = .minutes(30)
     do { return try await client.result(of: method, parameters) } catch let failure as RPCError {
       return .integer(Int64(failure.code))
     }
@@ -193,7 +195,6 @@ private struct Visitor {
   {
     try await Office().run { door in
       #expect(try await door("app_getEvents", ["0@0", 1])["events"] == [])
-      // The test's client waits only ten seconds for a response.
       async let waiting = door("app_getEvents", ["0@0", 5])
       _ = try await door.add(1, to: "secret")
       _ = try await door.add(1, to: "open")
