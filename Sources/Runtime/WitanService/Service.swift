@@ -251,22 +251,33 @@ package final class Service: Sendable {
 
   // MARK: Responses
 
-  /// Waits for the response without blocking the caller's thread.
-  func respondInBackground(to request: HTTPRequest) async -> HTTPResponse {
-    guard let door = offer.door, let user = request.doorUser, request.method == "POST",
+  /// Calls `completion` once, on another thread. Returns the task that waits for the response, if any.
+  ///
+  /// Calls through the door are tasks. Other requests go straight to a thread, so that a node can be
+  /// watched while the server around it keeps all threads of the cooperative pool busy.
+  func respondInBackground(
+    to request: HTTPRequest, completion: @escaping @Sendable (HTTPResponse) -> Void
+  ) -> Task<Void, Never>? {
+    if let door = offer.door, let user = request.doorUser, request.method == "POST",
       request.path == "/"
-    else {
-      // Health checks don't wait behind other strangers.
-      if isStranger(request), route(of: request)?.cost != .low,
-        let pool = strangers.withLock({ $0 })
-      {
-        return await withCheckedContinuation { continuation in
-          pool.submit { continuation.resume(returning: self.respond(to: request)) }
-        }
-      }
-      return await threads.run { self.respond(to: request) }
-        ?? shared(.text("too many requests are in progress", status: 503), request)
+    {
+      return Task { completion(await respond(to: request, by: door, user: user)) }
     }
+    let work: @Sendable () -> Void = { completion(self.respond(to: request)) }
+    // Health checks don't wait behind other strangers.
+    if isStranger(request), route(of: request)?.cost != .low, let pool = strangers.withLock({ $0 })
+    {
+      pool.submit(work)
+    } else if !threads.start(work) {
+      let refusal = shared(.text("too many requests are in progress", status: 503), request)
+      return Task { completion(refusal) }
+    }
+    return nil
+  }
+
+  private func respond(to request: HTTPRequest, by door: any AnyDoor, user: Int) async
+    -> HTTPResponse
+  {
     var exchange = rpc(for: request).exchange(for: request.body)
     while let call = exchange.nextCall() {
       do {

@@ -91,8 +91,9 @@ package final class HTTPServer {
         guard suspended != nil else { return false }
         suspended?[ObjectIdentifier(upload)] = upload
         MHD_suspend_connection(upload.connection)
-        let request = upload.request
-        upload.task = Task { resume(upload, with: await handler.respondInBackground(to: request)) }
+        upload.task = handler.respondInBackground(to: upload.request) {
+          self.resume(upload, with: $0)
+        }
         return true
       }
     }

@@ -4,7 +4,7 @@ import Witan
 /// Gives each piece of work a thread at once, so that work which blocks delays no other. A thread is
 /// used again if more work arrives soon.
 package final class ThreadCache: Sendable {
-  private typealias Work = @Sendable () -> Void
+  package typealias Work = @Sendable () -> Void
   private typealias Slot = ConditionLock<Work?>
 
   private static let idleTime = Micros.seconds(1)
@@ -21,7 +21,8 @@ package final class ThreadCache: Sendable {
     }
   }
 
-  private func start(_ work: @escaping Work) -> Bool {
+  /// Returns false if all threads are busy.
+  package func start(_ work: @escaping Work) -> Bool {
     let (slot, hasRoom) = state.withLock { state -> (Slot?, Bool) in
       if let slot = state.idle.popLast() { return (slot, true) }
       guard state.count < limit else { return (nil, false) }

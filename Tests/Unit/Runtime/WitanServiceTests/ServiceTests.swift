@@ -1,3 +1,4 @@
+import Foundation
 import Testing
 import Witan
 import WitanEvents
@@ -5,8 +6,9 @@ import WitanNode
 import WitanText
 
 @testable import WitanService
+@testable import WitanSystem
 
-/// The rules of a service, without sockets. `.ci/checks/service` tests real nodes and the pages.
+/// The rules of a service, without a node. `.ci/checks/service` tests real nodes and the pages.
 struct ServiceTests {
   private static let token = "0123456789abcdef"
 
@@ -107,6 +109,19 @@ struct ServiceTests {
       #expect(status(service) { $0.path = path } == 404)
     }
     #expect(status(service) { $0.length = 4_097 } == 413, "without a token")
+  }
+
+  @Test func `a service answers while tasks hold all threads of the cooperative pool`() throws {
+    let server = try service { configuration, _ in
+      configuration.address = Address(host: "127.0.0.1", port: 0)
+    }.start()
+    let isReleased = ConditionLock(false)
+    defer { isReleased.enter { $0 = true } }
+    for _ in 0..<ProcessInfo.processInfo.processorCount {
+      Task { isReleased.wait { $0 ? () : nil } }
+    }
+    let client = try RPCClient(url: "http://\(server.address)")
+    #expect(try withExtendedLifetime(server) { try client.call("add", [1, 2]) }.text == "3")
   }
 
   @Test func `a schema accepts exactly its members`() {
