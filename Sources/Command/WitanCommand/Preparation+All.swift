@@ -93,7 +93,7 @@ extension Preparation {
       "  jq -r .certifiedBlock | xxd -r -p | tee a.block >b.block"),
     Preparation(
       for: "report evidence", "witan ledger --cluster net transfer net/r0/key 1 && sleep 1", rpc,
-      #"rpc '{"method": "node_getEvidence"}' | jq -r '.[0].proof' >evidence"#),
+      #"rpc '{"method": "node_getEvidence"}' | jq -r '.[0].evidence' >evidence"#),
     Preparation(for: "rollup stake", "witan rollup grant v.key --cluster net"),
     Preparation(for: "rollup add", "witan rollup stake v.key --cluster net"),
     Preparation(for: "rollup validator", "witan rollup stake v.key --cluster net"),
