@@ -43,7 +43,7 @@ def run(preparation, line):
     script = "\n".join(["ip link set lo up", *map(checked, preparation), last])
     with tempfile.TemporaryDirectory() as home:
         (clone := Path(home, "witan")).mkdir()
-        for name in ["Package.swift", "Sources", "Tests"]:
+        for name in ["Package.swift", "Sources", "Tests", ".ci"]:
             (clone / name).symlink_to(TOP / name)
         # In namespaces of their own, all examples can use the default ports, and their processes end with them.
         done = subprocess.run(
