@@ -94,7 +94,7 @@ package enum LedgerCommand {
     }
     guard let evidence = try? Evidence(decoding: encoded) else {
       throw WitanError(
-        "it isn't evidence", remedy: "give a proof from node_getEvidence", in: options.subject ?? ""
+        "it isn't evidence", remedy: "give that of node_getEvidence", in: options.subject ?? ""
       )
     }
     try await client.submit(.convict(evidence))
