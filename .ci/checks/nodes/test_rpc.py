@@ -161,7 +161,7 @@ class Slashing(unittest.TestCase):
         words = network.owner.read_text().split()
         user = client.Client(network.genesis.read_bytes(), bytes.fromhex(words[words.index("seed") + 1]), [], "rollup")
         sent = node.call("node_sendTransaction", user.request(next(user.numbers), user.parameters.horizon, [b"0"])[2:].hex(), token=network.token)
-        wait_for(lambda: node.firing() == {"no_quorum", "no_progress"})
+        wait_for(lambda: node.firing() == {"no_quorum", "no_progress", "silent_member"})
         self.assertEqual([node.request("GET", path).status for path in ["/healthz", "/readyz"]], [200, 503])
         self.assertIn(sent, [each["digest"] for each in node.call("node_getMempool")["transactions"]])
         self.assertEqual(node.call("node_getTransaction", sent)["status"], "pending")
