@@ -41,9 +41,7 @@ enum NearMiss {
   private static func functions(of type: Any.Type) -> [String] {
     // The symbols of a generic type have its name without the arguments.
     guard let name = _mangledTypeName(type)?.prefixMatch(of: /.*?[VOC](?=y|$)/)?.output,
-      let path = Bundle.allBundles.first(where: { $0.bundlePath.hasSuffix(".xctest") })?
-        .executableURL ?? Bundle.main.executableURL,
-      let file = try? Data(contentsOf: path, options: .alwaysMapped)
+      let file = binary(defining: type)
     else { return [] }
     let prefix = Array("$s\(name)".utf8)
     var symbols: Set<String> = []
@@ -64,6 +62,16 @@ enum NearMiss {
       .sorted()
   }
 
+  /// The content of the program or library with a type's code. Swift Build puts tests into a library.
+  private static func binary(defining type: Any.Type) -> Data? {
+    var origin: [UnsafePointer<CChar>?] = [nil, nil, nil, nil]
+    guard findOrigin(descriptor(of: type), &origin) != 0, let name = origin[0] else { return nil }
+    // The program itself is listed with the name by which it was called.
+    let path = String(cString: name)
+    return (path == CommandLine.arguments.first ? Bundle.main.executableURL : URL(filePath: path))
+      .flatMap { try? Data(contentsOf: $0, options: .alwaysMapped) }
+  }
+
   private static func demangled(_ symbol: String) -> String? {
     guard let text = demangle(symbol, symbol.utf8.count, nil, nil, 0) else { return nil }
     defer { free(text) }
@@ -76,6 +84,15 @@ private func demangle(
   _ symbol: UnsafePointer<CChar>?, _ length: Int, _ buffer: UnsafeMutablePointer<CChar>?,
   _ size: UnsafeMutablePointer<Int>?, _ flags: UInt32
 ) -> UnsafeMutablePointer<CChar>?
+
+@_silgen_name("swift_getTypeContextDescriptor")
+private func descriptor(of type: Any.Type) -> UnsafeRawPointer?
+
+/// Glibc's module hides this function. It fills a `Dl_info`: four pointers, of which the first is a file's name.
+@_silgen_name("dladdr")
+private func findOrigin(
+  _ address: UnsafeRawPointer?, _ origin: UnsafeMutablePointer<UnsafePointer<CChar>?>
+) -> Int32
 
 /// Glibc's module hides this function. Searching a large program in unoptimised Swift takes seconds.
 @_silgen_name("memmem")
