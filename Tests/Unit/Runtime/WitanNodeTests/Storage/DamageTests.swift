@@ -147,7 +147,8 @@ private enum Damage: CaseIterable { case leaf, longValue, systemRoot, list, miss
         try await network.until { node.status.lastScrub != nil }
         let files = try network.inflict(.leaf, on: folder)
         try await network.until { node.status.damagedPages > 0 && node.status.votes }
-        #expect(try folder.checkState()?.problem == nil)
+        // The page is counted before its intact copy is written.
+        try await network.until { try folder.checkState()?.problem == nil }
         #expect(
           network.log.withLock { $0 }.contains { line in files.contains { line.contains($0) } })
       }
