@@ -31,6 +31,15 @@ class Mutant:
         return " ".join(f"{self.file}:{self.line}: `{self.text}` {self.change}".split())
 
 
+def objects_of_tests():
+    return (BUILD / "WitanPackageTests.product/Objects.LinkFileList").read_text().replace("'", "").splitlines()
+
+
+def linked_modules():
+    """Only the integration tests run the others, such as those of the command."""
+    return {Path(path).parent.stem for path in objects_of_tests()}
+
+
 def draw(files, count, random):
     """Each place is equally likely, and gets one of its variants."""
     libraries = Path(shutil.which("swiftc")).resolve().parents[1] / "lib/swift/host"
@@ -110,8 +119,8 @@ def plant(mutants):
     plan = Path(".build/debug.yaml").read_text()
     # The manifest lists each target after its dependencies, and also names the indirect ones.
     targets = json.loads(subprocess.check_output(["swift", "package", "dump-package"]))["targets"]
-    planted, replaced, inlinable = [], set(), set()
-    for module in (Module(target, plan) for target in targets if target["type"] == "regular"):
+    planted, replaced, inlinable, linked = [], set(), set(), linked_modules()
+    for module in (Module(target, plan) for target in targets if target["type"] == "regular" and target["name"] in linked):
         own = [mutant for mutant in mutants if mutant.file in module.files]
         # An optimised module may contain copies of the functions that it imports.
         if own or module.is_optimised and module.dependencies & inlinable:
@@ -120,8 +129,7 @@ def plant(mutants):
             replaced.add(module.name)
             inlinable |= {module.name} if module.is_optimised else set()
     subprocess.run(["clang", "-O2", "-fPIC", "-c", TOOL / "switches.c", "-o", WORK / "switches.o"], check=True)
-    objects = (BUILD / "WitanPackageTests.product/Objects.LinkFileList").read_text().replace("'", "").splitlines()
-    objects = [path for path in objects if not any(f"/{name}.build/" in path for name in replaced)]
+    objects = [path for path in objects_of_tests() if not any(f"/{name}.build/" in path for name in replaced)]
     (WORK / "objects").write_text("\n".join(objects + [f"{WORK}/{name}.o" for name in [*sorted(replaced), "switches"]]))
     subprocess.run(["swiftc", f"@{WORK}/objects", "-o", WORK / "tests", "-Xlinker", "--strip-debug"], check=True)
     return planted
