@@ -52,11 +52,17 @@ extension LivenessTests {
       draw.record(scenario.description)
       var writer = Caller.writer
       writer.sharesAddress = true
-      let slow = Caller(claimTime: .milliseconds(400), commands: 40, sharesAddress: true)
-      let callers = [.light, writer] + [Caller](repeating: slow, count: draw.integer(in: 1...2))
-      let calls = try callers.run(in: scenario, for: .seconds(30))
-      #expect(calls.prefix(2).joined().map(\.time).max() ?? .hours(1) <= .seconds(3))
-      #expect(calls.joined().compactMap(\.failure) == [])
+      for (users, commands) in [(1, 40), (2, 40), (3, 1)] {
+        let slow = Caller(
+          claimTime: .seconds(16) / UInt64(commands), commands: commands, sharesAddress: true)
+        let callers = [.light, writer] + [Caller](repeating: slow, count: users)
+        let calls = try callers.run(in: scenario, for: .seconds(30))
+        // After a refusal, each slow request may fill the send window until it is overdue.
+        let longest = Micros.seconds(3 * UInt64(users))
+        #expect(
+          calls.prefix(2).joined().map(\.time).max() ?? .hours(1) <= longest, "\(users) users")
+        #expect(calls.joined().compactMap(\.failure) == [])
+      }
     }
   }
 }
