@@ -49,9 +49,10 @@ extension Run {
   /// faults to end doesn't count.
   package var blocksPerSecond: Double? {
     let span = targetDecidedAt ?? cluster.now
-    return span > 0
-      ? Double(min(decidedFinally, target).distance(after: cluster.genesis.firstHeight)) * 1e6
-        / Double(span.rawValue) : nil
+    guard span > 0 else { return nil }
+    // A replica that fetches a state skips blocks, so a quorum of correct ones may never execute them.
+    let last = min(max(decidedFinally, executedByAwaited), target)
+    return Double(last.distance(after: cluster.genesis.firstHeight)) * 1e6 / Double(span.rawValue)
   }
 
   /// Stops the clients.

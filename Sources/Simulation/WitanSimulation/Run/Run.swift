@@ -138,7 +138,7 @@ package struct Run: Sendable {
     executedByAwaited >= decidedFinally && cluster.clients.allSatisfy { $0.engine.unfinished == 0 }
   }
 
-  private var executedByAwaited: SequenceNumber {
+  var executedByAwaited: SequenceNumber {
     executed.indices.lazy.filter(isAwaited).map { executed[$0] }.min() ?? 0
   }
 

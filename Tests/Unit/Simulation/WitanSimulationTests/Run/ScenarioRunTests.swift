@@ -28,6 +28,20 @@ struct ScenarioRunTests {
     #expect(run.cluster.now == now && run.cluster.statistics.digest == digest)
   }
 
+  @Test func `the throughput includes blocks that a correct replica has skipped`() throws {
+    let scenario = try scenario(
+      """
+      blocks 10
+      checkpoint 4
+      window 8
+      adversary forge manifest,chunk on 1
+      200ms..3s partition 0-2 | 3
+      """)
+    var run = try Run(scenario)
+    #expect(run.complete(scenario).isComplete && run.decidedFinally < 10)
+    #expect(run.blocksPerSecond == 10e6 / Double(run.cluster.now.rawValue))
+  }
+
   @Test func `a run waits for faults that end`() throws {
     let scenario = try scenario("blocks 2\n3s..5s crash 1\n6s.. pause 2")
     var run = try Run(scenario)
