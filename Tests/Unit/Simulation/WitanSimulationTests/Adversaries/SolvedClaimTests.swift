@@ -21,6 +21,18 @@ struct SolvedClaimTests {
     return scenario
   }
 
+  @Test func `simulated solvers leave the given share of claims undecided`() throws {
+    var configuration = Cluster.Configuration(replicas: 4, seed: 1)
+    configuration.solverKind = .simulated
+    configuration.undecided = 0.25
+    let solver = configuration.solver(of: 0)
+    let x = Term.int("x")
+    let rulings = try (1...200).map { step in
+      solver(try Claim("greater by \(step)") { Prove(x + 1 > x) })
+    }
+    #expect((25...75).contains(rulings.count { $0.outcome == .undecided(.overBudget) }))
+  }
+
   private func proved(_ run: Run) throws -> Int {
     let ledger = try #require(run.bestLedger)
     var count = 0

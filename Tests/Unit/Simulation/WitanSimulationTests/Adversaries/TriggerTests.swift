@@ -39,6 +39,17 @@ struct TriggerTests {
     #expect(cluster.corrupted == [1])
   }
 
+  @Test func `a replica is correct until it is corrupted`() throws {
+    var role = AdversaryRole("silent", machines: [1])
+    role.corruptedAt = .seconds(1)
+    var cluster = try Self.cluster(role)
+    #expect(cluster.machines[1].misbehaviour.isEmpty)
+    cluster.run(for: .seconds(1))
+    cluster.submit(.put(key: [9], value: [1]))
+    cluster.run(for: .milliseconds(100))
+    #expect(cluster.machines[1].misbehaviour.withheld > 0)
+  }
+
   @Test(arguments: [
     Trigger.at(sequence: 2), Trigger(from: .milliseconds(100), until: .milliseconds(200)),
   ])

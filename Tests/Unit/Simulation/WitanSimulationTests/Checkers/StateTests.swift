@@ -89,6 +89,24 @@ struct StateTests {
     #expect(run.violations.map(\.sequence) == [end.previous])
   }
 
+  @Test func `an answer to a client without permission is detected`() throws {
+    let scenario = try Scenario(parsing: "clients 2\nlimit 60s\n0us..50s restrict 1")
+    var run = try Run(scenario)
+    run.advance(scenario, until: .seconds(2))
+    try #require(run.cluster.governance.isRestricted && run.isSafe)
+    let sequence = run.cluster.replica(at: 0).executed.next
+    let findings = run.cluster.clients.map { client in
+      let body = AnswerBody(client: client.signer.publicKey, query: .zero, outcome: .result([]))
+      let answer = Answer(
+        .answer, body, epoch: 0, view: 0, sequence: sequence, by: 1, with: recording.members[1],
+        chain: .zero)
+      var oracle = run.oracle
+      oracle.observe(Observation(time: run.cluster.now, node: 1, event: .answered(answer)))
+      return oracle.violations.contains { $0.detail == "answers a client that has no permission" }
+    }
+    #expect(findings == [false, true])
+  }
+
   @Test func `a wrong result accepted by a client is detected`() throws {
     var checker = StateChecker(recording.context)
     var last: (client: Int, finished: FinishedCall, sequence: SequenceNumber)?

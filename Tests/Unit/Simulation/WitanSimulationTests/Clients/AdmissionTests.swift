@@ -75,7 +75,9 @@ struct AdmissionTests {
     #expect(light.failures + rest.failures == 0)
     #expect(network.cluster.governance.isRestricted && network.suspicions == 0)
     for machine in network.cluster.machines {
-      let blamed = machine.host.engine.statistics.senders.filter { $0.value.invalidBytes > 0 }
+      let senders = machine.host.engine.statistics.senders
+      #expect(senders[.address(Stranger.address)]?.bytes ?? 0 > 0, "the flood has arrived")
+      let blamed = senders.filter { $0.value.invalidBytes > 0 }
       #expect(blamed.keys.allSatisfy { $0 == .address(Stranger.address) })
     }
   }
