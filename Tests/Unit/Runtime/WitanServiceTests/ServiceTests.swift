@@ -100,6 +100,18 @@ struct ServiceTests {
     #expect(status(service) { $0.sender = 1 } == 200)
   }
 
+  @Test func `a large answer uses up its caller's rate`() throws {
+    let service = service { configuration, offer in
+      configuration.rate = 100
+      let text = JSON.string(String(repeating: "a", count: 1 << 20))
+      offer.methods = [
+        RPCMethod("read", "", returns: .text, cost: .low, needsToken: false) { _ in text }
+      ]
+    }
+    #expect(try call(service, "read").utf8.count > 1 << 20)
+    #expect(status(service) == 429)
+  }
+
   @Test func `only embedded files are served, and large bodies aren't read`() {
     let service = service()
     for path in ["/app.js", "/charts.js", "/grafana.json", "/openrpc.json"] {

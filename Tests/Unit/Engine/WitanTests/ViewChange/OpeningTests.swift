@@ -20,6 +20,14 @@ struct OpeningTests {
     ]
   }
 
+  @Test func `seats that share a bit of the status are confirmed only together`() {
+    var book = ViewChangeBook(peers: 65)
+    for seat in [0, 1] { book.store(changes[seat], from: Seat(seat)) }
+    #expect(book.maskOfSenders(from: 1) == 0b10)
+    book.store(changes[2], from: Seat(64))
+    #expect(book.maskOfSenders(from: 1) == 0b11)
+  }
+
   /// Sends r3 some of the view-changes, by their indices, and the new-view, by 3.
   private mutating func send(_ order: [Int], proposing blocks: [Block]? = nil) {
     for index in order {

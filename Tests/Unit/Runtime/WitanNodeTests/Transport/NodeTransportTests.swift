@@ -49,6 +49,19 @@ private final class WatchedTransport: Transport {
 /// The limits of a transport and the queues of a host have their own tests. They work only if the
 /// node connects the two.
 @Suite(.timeLimit(.minutes(3))) struct NodeTransportTests {
+  @Test func `the limits for two epochs admit the frames of both`() {
+    var parameters = Parameters()
+    let small = FrameLimits(members: 4, parameters: parameters)
+    parameters.blockByteLimit = 4 << 20
+    parameters.requestByteLimit = 1 << 20
+    let large = FrameLimits(members: 7, parameters: parameters)
+    for (own, other) in [(small, large), (large, small)] {
+      var limits = own
+      limits.formUnion(other)
+      #expect(limits == large)
+    }
+  }
+
   @Test func `a node limits its transport, and counts what the transport reports`() async throws {
     let network = try NodeFixture(1)
     let transport = WatchedTransport(
