@@ -5,6 +5,18 @@ import WitanCrypto
 
 /// How a client treats requests that expire, are refused, or are abandoned.
 struct ClientRefusalTests {
+  @Test(
+    "The refusal of a single replica, which may be faulty, ends no call",
+    arguments: Refusal.allCases)
+  func single(refusal: Refusal) throws {
+    var client = try ClientHarness.submitting(after: 100)
+    let request = try #require(client.request)
+    client.receive(.refused(refusal), to: request, at: request.expiry, from: [3])
+    #expect(client.finished[1] == nil)
+    client.receive(.result([7]), to: request, at: 105, from: [0, 1, 2])
+    #expect(client.finished[1] == .result([7], at: 105))
+  }
+
   @Test("An expired request is signed again once f + 1 replicas confirm the expiry")
   func expired() throws {
     var client = try ClientHarness.submitting(after: 100)
