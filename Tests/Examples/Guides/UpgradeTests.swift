@@ -241,14 +241,16 @@ private struct UpgradeTests {
     configuration.historyFolder = paths[0]
     let node = try Node(FirstShop(), configuration)
     let running = Task { try await node.run() }
-    try await node.client(#require(Ed25519.SecretKey(seed: Array(repeating: 2, count: 32)))).submit(
-      .price(item: 1, euros: 3))
+    let seller = try await node.client(
+      #require(Ed25519.SecretKey(seed: Array(repeating: 2, count: 32))))
+    for item: UInt8 in 1...3 { try await seller.submit(.price(item: item, euros: 3)) }
     running.cancel()
     try await running.value
 
     let history = try History(Shop(), genesis: genesis, folders: paths)
     #expect(try history.rehearse().isSame)
     try await attack(Shop(), .beginning(with: history.state()))
+    #expect(try history.rehearse().comparedTransactions == 3)
   }
 
   @Test func `a revision that loses a setting is refused, with the line to add`() {
