@@ -8,6 +8,7 @@ import socket
 import subprocess
 import sys
 import unittest
+import unittest.mock
 from pathlib import Path
 
 import jsonschema
@@ -42,7 +43,9 @@ class Ledger(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         options = {1: ["--cors", "https://example.org"], 2: ["--http-rate", 100], 3: ["--http-rate", 10**9]}
-        cls.network = Network(cls.addClassCleanup, "ledger", options=options)
+        # Each arena of glibc keeps its own freed memory. While new threads visit further arenas, that looks like a leak.
+        with unittest.mock.patch.dict(os.environ, MALLOC_ARENA_MAX="1"):
+            cls.network = Network(cls.addClassCleanup, "ledger", options=options)
         cls.node = cls.network.nodes[0]
         cls.claim = cls.network.prove(CLAIMS[0])
         cls.block = wait_for(lambda: cls.node.call("node_getBlock", cls.claim["settled"]))
