@@ -59,6 +59,7 @@ public enum Profile: String, CaseIterable, Sendable {
         .endorsedRequests:
         1
       case .adversary: 0.7
+      case .flood: 0.3
       case .crash, .crashBetweenActions: 0.2
       default: 0
       }
@@ -135,7 +136,7 @@ public enum Profile: String, CaseIterable, Sendable {
         "flooding-peer", "stale-replays", "view-change-storm", "censoring-leader", "slow-leader",
         "slow-blocks", "request-copier",
       ]
-    // The members don't change, and a flood would use up the scenario's events.
+    // The members don't change, and a flooding peer would use up the scenario's events.
     case .consortium:
       Adversaries.all.map(\.name).filter {
         ![Adversaries.formerMember, Adversaries.epochChurner, Adversaries.flooder].contains($0)

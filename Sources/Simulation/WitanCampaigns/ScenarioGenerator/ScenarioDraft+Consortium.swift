@@ -29,7 +29,7 @@ extension ScenarioDraft {
 
   /// Floods are slow to simulate, so this one is short.
   private mutating func drawHostileUser(_ draw: inout Draw) {
-    guard scenario.application.isStore, draw.chance(0.3) else { return }
+    guard scenario.application.isStore, draw.chance(profile.share(of: .flood)) else { return }
     let flood = Fault.Effect.flood(
       draw.pick(Flood.allCases) ?? .smallWrites, through: draw.pick(scenario.through))
     let begins = Micros.milliseconds(draw.integer(in: 0...5_000))
