@@ -50,7 +50,7 @@ struct DrawingTests {
     #expect(solved.count < 80 && solved.contains { $0.solver == .real })
     let faulty = solved.filter { !$0.cast.isEmpty }
     let aboutClaims = faulty.filter {
-      !Set($0.cast).isDisjoint(with: ["invalid-blocks", "wrong-verdicts"])
+      !Set($0.cast).isDisjoint(with: ["invalid-blocks", "wrong-verdicts", "always-endorses"])
     }
     #expect(3 * aboutClaims.count > faulty.count)
     // Often there are fewer sessions than clients.
