@@ -136,7 +136,7 @@ final class ClientDriver: @unchecked Sendable {
       members.withLock { $0 = next }
       link.share(engine.session.light)
     case .congested(let refusal):
-      link.log(refusal == .busy ? .notice : .warning, "a request has to wait: \(refusal)")
+      link.log(refusal.isBusy ? .notice : .warning, "a request has to wait: \(refusal)")
     case .ignored(let replica, let error): link.log(.debug, "ignored \(replica): \(error)")
     }
   }

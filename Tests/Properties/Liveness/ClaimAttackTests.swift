@@ -54,15 +54,33 @@ extension LivenessTests {
       writer.sharesAddress = true
       for (users, commands) in [(1, 40), (2, 40), (3, 1)] {
         let slow = Caller(
-          claimTime: .seconds(16) / UInt64(commands), commands: commands, sharesAddress: true)
-        let callers = [.light, writer] + [Caller](repeating: slow, count: users)
-        let calls = try callers.run(in: scenario, for: .seconds(30))
-        // After a refusal, each slow request may fill the send window until it is overdue.
-        let longest = Micros.seconds(3 * UInt64(users))
-        #expect(
-          calls.prefix(2).joined().map(\.time).max() ?? .hours(1) <= longest, "\(users) users")
+          claimTime: .seconds(16) / UInt64(commands), commands: commands, keys: users,
+          sharesAddress: true)
+        let calls = try [.light, writer, slow].run(in: scenario, for: .seconds(30))
+        let longest = calls.prefix(2).joined().map(\.time).max()
+        #expect(longest ?? .hours(1) <= .seconds(3), "\(users) users")
         #expect(calls.joined().compactMap(\.failure) == [])
       }
+    }
+  }
+
+  @Test(.cases(2)) func `a gateway's writes go on while many of its users wait for the solver`() {
+    property { draw in
+      var scenario = Scenario.consortium()
+      scenario.seed = 1 + draw.choice(upTo: 999_999)
+      (scenario.gateways, scenario.through) = ([], [draw.integer(in: 0...5)])
+      draw.record(scenario.description)
+      // The members refuse one of the first users when they have proved another's claim. Only then
+      // does the crowd arrive.
+      let first = Caller(claimTime: .seconds(16), keys: 3, timeout: .seconds(40))
+      let crowd = Caller(
+        claimTime: .seconds(16), keys: draw.integer(in: 30...200), sharesAddress: true,
+        timeout: .seconds(30), begins: .seconds(20))
+      let writer = Caller(sharesAddress: true, begins: .seconds(21))
+      let writes = try [first, crowd, writer].run(in: scenario, for: .seconds(40))[2]
+      // A lost message can delay a write by some seconds.
+      #expect(writes.map(\.time).max() ?? .hours(1) <= .seconds(15))
+      #expect(writes.compactMap(\.failure) == [])
     }
   }
 }

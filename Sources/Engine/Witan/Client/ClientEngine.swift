@@ -201,7 +201,7 @@ public struct ClientEngine: Sendable {
     case .call(let call, let tag, let timeout): beginCall(call, tag: tag, timeout: timeout)
     case .cancel(let tag): cancel(tag)
     case .reply(let reply, let key):
-      if reply.body.outcome == .refused(.busy), members.seat(of: reply.signer) != nil {
+      if reply.body.outcome.isBusy, members.seat(of: reply.signer) != nil {
         deliveries.recordBusy(reply.body.request, at: reply.signer, now.uptime)
       }
       feed(.reply(reply, authenticatedKey: key))

@@ -204,8 +204,8 @@ extension ClientSession {
       )
     case .refused(.forbidden) where isQuorum:
       finish(outstanding.bundle, .failure(.forbidden), into: &effects)
-    case .refused(let refusal) where includesCorrect && refusal == .busy && !isCongested:
-      isCongested = true
+    case .refused(let refusal) where includesCorrect && refusal.isBusy && !isCongested:
+      congestion = refusal
       effects.append(.congested(refusal))
     default: return
     }
@@ -253,7 +253,7 @@ extension ClientSession {
     if case .requesting = phase { number += 1 }
     phase = .idle
     repeatsAt = nil
-    isCongested = false
+    congestion = nil
     effects.append(.finished(tag: bundle.tag, completion))
   }
 }

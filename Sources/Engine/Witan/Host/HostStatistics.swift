@@ -87,7 +87,9 @@ package struct HostStatistics: Sendable {
   }
 
   private var turnedAway: UInt64 {
-    [requests, queries].reduce(0) { $0 + $1.dropped + $1.refused[.busy, default: 0] }
+    [requests, queries].reduce(0) {
+      $0 + $1.dropped + $1.refused[.busy, default: 0] + $1.refused[.solverBusy, default: 0]
+    }
   }
 
   private mutating func forgetOlderHalf() {

@@ -123,13 +123,13 @@ package struct CallResponse: Equatable, Sendable {
 extension CallResponse: Canonical {
   package init(_ reply: Reply) {
     name = CallName(digest: reply.body.request, isRequest: true)
-    isBusy = reply.body.outcome == .refused(.busy)
+    isBusy = reply.body.outcome.isBusy
     frame = reply.encoded
   }
 
   package init(_ answer: Answer) {
     name = CallName(digest: answer.body.query, isRequest: false)
-    isBusy = answer.body.outcome == .refused(.busy)
+    isBusy = answer.body.outcome.isBusy
     frame = answer.encoded
   }
 

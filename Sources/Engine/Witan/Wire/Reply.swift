@@ -24,10 +24,17 @@ public enum Refusal: UInt8, CaseIterable, Sendable, CustomStringConvertible {
   case unprovable = 10
   /// The network serves only listed clients, or the key may not change the network.
   case forbidden = 11
+  /// The request has waited too long for the solver, behind other claims of its sender. Try again
+  /// later. Requests without claims aren't affected.
+  case solverBusy = 12
+
+  /// Whether the replica has dropped the request only for lack of room or time.
+  package var isBusy: Bool { self == .busy || self == .solverBusy }
 
   public var description: String {
     switch self {
     case .busy: "the replica is overloaded; try again later"
+    case .solverBusy: "the replica's solver is overloaded; try again later"
     case .expired: "its expiry has passed, or is too far ahead"
     case .stale: "its number or a higher one ran before"
     case .forgotten: "it is too old to tell whether it ran"
@@ -58,6 +65,8 @@ public enum Outcome: Hashable, Sendable, Canonical {
     case .refused(let refusal): hasher.combine(refusal)
     }
   }
+
+  var isBusy: Bool { if case .refused(let refusal) = self { refusal.isBusy } else { false } }
 
   package var isExecuted: Bool {
     if case .refused(let refusal) = self { refusal == .resultTooLong } else { true }

@@ -171,7 +171,7 @@ enum OfflineCommands {
     }
     guard let agreed, case .refused(let refusal) = agreed.outcome else { return nil }
     switch refusal {
-    case .busy, .notServing: return nil
+    case .busy, .solverBusy, .notServing: return nil
     case .stale:
       return WitanError(
         "a later request of this key has run, with the number \(agreed.lastNumber)",

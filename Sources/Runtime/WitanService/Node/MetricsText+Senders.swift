@@ -61,6 +61,7 @@ extension Refusal {
   fileprivate var label: String {
     switch self {
     case .busy: "busy"
+    case .solverBusy: "solver_busy"
     case .expired: "expired"
     case .stale: "stale"
     case .forgotten: "forgotten"

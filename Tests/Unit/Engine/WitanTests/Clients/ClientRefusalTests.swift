@@ -44,16 +44,18 @@ struct ClientRefusalTests {
     #expect(client.request?.number == 3, "the number isn't used again")
   }
 
-  @Test("A client reports congestion when f + 1 replicas are busy, and relief later")
-  func busy() throws {
+  @Test(
+    "A client reports congestion when f + 1 replicas are busy, and relief later",
+    arguments: [Refusal.busy, .solverBusy])
+  func busy(refusal: Refusal) throws {
     var client = try ClientHarness.submitting(after: 100)
     let request = client.request
     func congestions() -> Int {
-      client.effects.filter { if case .congested(.busy) = $0 { true } else { false } }.count
+      client.effects.filter { if case .congested(refusal) = $0 { true } else { false } }.count
     }
-    client.receive(.refused(.busy), to: request, at: 101, from: [3])
+    client.receive(.refused(refusal), to: request, at: 101, from: [3])
     #expect(congestions() == 0, "one replica may be faulty")
-    client.receive(.refused(.busy), to: request, at: 101, from: [0, 1, 2])
+    client.receive(.refused(refusal), to: request, at: 101, from: [0, 1, 2])
     #expect(congestions() == 1)
     client.receive(.result([7]), to: request, at: 105, from: [0, 1, 2])
     #expect(client.finished[1] == .result([7], at: 105))
