@@ -8,12 +8,18 @@ struct EarlyEndorsements: Sendable {
   /// Stores an endorsement, and counts it against the limit of the member that sent it, not of its
   /// signer. Otherwise a faulty member could displace a signer's new endorsements by relaying its
   /// old ones.
+  ///
+  /// It replaces the same signer's earlier endorsement of that request from this sender, so that
+  /// retransmissions don't displace the endorsements of other requests.
   mutating func add(
     _ endorsement: SignedStatement, from sender: ReplicaID, among members: Membership
   ) {
     guard members.seat(of: sender) != nil else { return }
     let limit = max(Self.limit, members.count)
-    endorsements[sender] = endorsements[sender, default: []].suffix(limit - 1) + [endorsement]
+    let others = endorsements[sender, default: []].filter {
+      $0.signer != endorsement.signer || $0.statement.digest != endorsement.statement.digest
+    }
+    endorsements[sender] = others.suffix(limit - 1) + [endorsement]
   }
 
   func all(for request: Digest, among members: Membership, in epoch: Epoch) -> [SignedStatement] {

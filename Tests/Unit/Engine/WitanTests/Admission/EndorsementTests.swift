@@ -120,6 +120,15 @@ struct EndorsementTests {
     #expect(cluster.nodes[0].sent.contains { $0.kind == .prePrepare } == isProposed)
   }
 
+  @Test func `retransmissions displace no endorsement that came before its request`() throws {
+    var (cluster, request) = try cluster(weak: [])
+    for member in 1...2 { cluster.send(proof(of: request, by: member, in: cluster), to: 0) }
+    let repeated = proof(of: cluster.request(2, .refutable), by: 1, in: cluster)
+    for _ in 0..<300 { cluster.send(repeated, to: 0) }
+    try cluster.submit(request, to: [0])
+    #expect(cluster.nodes[0].sent.contains { $0.kind == .prePrepare })
+  }
+
   @Test(arguments: [0, 1, 2]) func `a false statement is reported once, whenever it arrives`(
     time: Int
   ) throws {
