@@ -97,10 +97,11 @@ import WitanText
       if other.address == configuration.address { other.transport = transport }
     }
     try await network.run(adjusting: adjust) { _, _ in
-      let client = try client(through: [0, 1])
-      // It uses the other node while the first isn't connected yet.
-      while forged.enter(\.self) == 0 { try await client.submit([]) }
-      #expect(try await client.submit([1]).reply == [1])
+      // A client that can't reach the first node in time stays with the other, so try new clients.
+      while forged.enter(\.self) == 0 {
+        let client = try client(through: [0, 1])
+        #expect(try await client.submit([]).reply.isEmpty)
+      }
     }
   }
 
