@@ -82,7 +82,7 @@ final class ClientConnector {
     }
     loop.iterationEnded = { [unowned self] in connections.flush() }
     replicas.foundOtherNetwork = { [unowned self] in recordOtherNetwork(at: $0) }
-    replicas.start { [unowned self] in receive($0) }
+    replicas.start { [unowned self] in onTransportEvent($0) }
     loop.run()
     replicas.stop()
     connections.closeAll()
@@ -151,7 +151,7 @@ final class ClientConnector {
 
   // MARK: Receiving
 
-  private func receive(_ event: TransportEvent) {
+  private func onTransportEvent(_ event: TransportEvent) {
     switch event {
     case .frame(let frame, .replica(let id)) where isForwarded:
       switch try? TunnelFrame(decoding: frame) {

@@ -44,14 +44,14 @@ final class ClientLink: @unchecked Sendable {
   /// Keeps the connections open until the loop stops.
   func run() {
     connector.replicas.lineage = (
-      { [unowned self] in lineageQuery }, { [unowned self] in receive(lineage: $0) }
+      { [unowned self] in lineageQuery }, { [unowned self] in onLineage($0) }
     )
     connector.replicas.isNeeded = { [unowned self] in
       !inquiries.isEmpty || !relays.isEmpty || drivers.values.contains(where: \.hasCalls)
     }
     connector.run { [unowned self] event in
       switch event {
-      case .frame(let frame, let id, let key): receive(frame, from: id, authenticatedKey: key)
+      case .frame(let frame, let id, let key): onFrame(frame, from: id, authenticatedKey: key)
       case .reached(let id):
         // All members that the clients know may have left, but their node knows the later ones.
         if connector.isForwarded { askForLineage(of: [id]) }
@@ -93,12 +93,12 @@ final class ClientLink: @unchecked Sendable {
     connector.send(outgoing)
   }
 
-  func receive(_ frame: [UInt8], from replica: ReplicaID, authenticatedKey: PublicKey? = nil) {
-    guard !Call.isQuestion(frame) else { return receive(answer: frame, of: replica) }
+  func onFrame(_ frame: [UInt8], from replica: ReplicaID, authenticatedKey: PublicKey? = nil) {
+    guard !Call.isQuestion(frame) else { return onAnswerToQuestion(frame, from: replica) }
     // Invalid frames are ignored: other replicas answer, too. A frame in another member's name
     // would make a session give up on that member.
     if frame.first == StatementKind.reply.rawValue, let reply = try? Reply(decoding: frame) {
-      if reply.signer == replica { receive(relayed: reply) }
+      if reply.signer == replica { onReplyToRelayedRequest(reply) }
       // A faulty leader can make correct replicas refuse many old requests: that costs no credit.
       guard reply.signer == replica, let driver = drivers[reply.body.client], driver.awaits(reply)
       else { return }
@@ -110,7 +110,7 @@ final class ClientLink: @unchecked Sendable {
       if let driver = drivers[answer.body.client] {
         pass(.answer(answer), to: driver)
       } else {
-        receive(lineage: frame)
+        onLineage(frame)
       }
     }
   }
@@ -135,7 +135,7 @@ final class ClientLink: @unchecked Sendable {
     send(.init(frame: lineageQuery, receivers: receivers, client: PublicKey()))
   }
 
-  private func receive(lineage frame: [UInt8]) {
+  private func onLineage(_ frame: [UInt8]) {
     light.timeOfDay = SystemClock.timeOfDay
     let known = light.epoch
     try? light.follow(Answer(decoding: frame).body.lineage)
@@ -177,7 +177,7 @@ final class ClientLink: @unchecked Sendable {
       .init(frame: relay.frame, receivers: receivers, sender: relay.sender), keeping: false)
   }
 
-  private func receive(relayed reply: Reply) {
+  private func onReplyToRelayedRequest(_ reply: Reply) {
     let digest = reply.body.request
     guard relays[digest]?.takeCredit(of: reply.signer) == true else { return }
     guard reply.statement.epoch <= light.epoch else {
@@ -235,7 +235,7 @@ final class ClientLink: @unchecked Sendable {
     loop.after(.milliseconds(250)) { [weak self] in self?.repeatInquiry(number, question) }
   }
 
-  private func receive(answer frame: [UInt8], of replica: ReplicaID) {
+  private func onAnswerToQuestion(_ frame: [UInt8], from replica: ReplicaID) {
     // Parsing a frame of many small values would delay all replies.
     guard inquiries.values.contains(where: { !$0.answered.contains(replica) }),
       frame.count(where: { $0 == UInt8(ascii: ",") }) < 3 * members.count + 64,

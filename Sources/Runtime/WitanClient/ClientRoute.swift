@@ -48,7 +48,7 @@ package final class LocalConnection: Sendable {
     }
     client?.loop.submit { [weak self, weak client] in
       self?.link.withLock { $0.waitingBytes[member]? -= size }
-      client?.receive(frame, from: member)
+      client?.onFrame(frame, from: member)
     }
   }
 }

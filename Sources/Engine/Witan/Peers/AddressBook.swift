@@ -73,7 +73,7 @@ package struct AddressBook<Address: Hashable & Canonical>: Sendable {
   /// A frame that asks for all addresses, and contains this node's.
   package var question: [UInt8] { Message(isQuestion: true, own.map { [$0.record] } ?? []).encoded }
 
-  /// Whether a frame is meant for ``receive(_:)``. Such frames begin with `witan/1a`.
+  /// Whether a frame is meant for ``onFrame(_:)``. Such frames begin with `witan/1a`.
   package static func handles(_ frame: [UInt8]) -> Bool {
     frame.withUnsafeBytes { bytes in
       var reader = ByteReader(bytes)
@@ -85,7 +85,7 @@ package struct AddressBook<Address: Hashable & Canonical>: Sendable {
   ///
   /// A frame costs at most one signature check per member, and processing stops at its first forged
   /// record.
-  package mutating func receive(_ frame: [UInt8]) -> [UInt8]? {
+  package mutating func onFrame(_ frame: [UInt8]) -> [UInt8]? {
     guard let message = try? Message(decoding: frame) else { return nil }
     var unseen = Set(members)
     for record in message.records where unseen.remove(record.subject) != nil && isNew(record) {

@@ -52,7 +52,7 @@ struct ClientFrames {
   var timerDue: Micros? { tunnel.timerDue }
 
   /// Returns false if the frame is for the host.
-  mutating func receive(_ frame: [UInt8], from source: FrameSource) -> Bool {
+  mutating func onFrame(_ frame: [UInt8], from source: FrameSource) -> Bool {
     if case .client(let connection) = source, Call.isQuestion(frame) {
       answer(frame, over: connection)
       return true

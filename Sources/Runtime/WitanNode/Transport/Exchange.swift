@@ -228,7 +228,7 @@ final class Exchange: @unchecked Sendable {
       if isFirst, case .hello(let key, let signature)? = try? TunnelFrame(decoding: frame) {
         return greet(connection, from: peer, as: key, signature)
       }
-      guard !members.receiveAddresses(frame, from: connection),
+      guard !members.onAddressFrame(frame, from: connection),
         !Call.isQuestion(frame)
           || guests.allowsQuestion(from: connection.origin, at: SystemClock.uptime)
       else { return }

@@ -99,7 +99,7 @@ package final class FeedConnections {
       if Feed.direction(of: frame) == .toSource {
         deliver?(.frame(frame, from: .replica(id)))
       } else {
-        _ = members.receiveAddresses(frame, from: connection)
+        _ = members.onAddressFrame(frame, from: connection)
       }
     case .read(_, let pieces):
       let debt = questions[id, default: Allowance(burst: 512, perSecond: 512)].charge(
@@ -147,7 +147,7 @@ package final class FeedConnections {
       } else if Feed.direction(of: frame) == .toFollower {
         deliver?(.frame(frame, from: .replica(id)))
       } else {
-        _ = members.receiveAddresses(frame, from: connection)
+        _ = members.onAddressFrame(frame, from: connection)
       }
     case .read(let bytes, let pieces):
       let debt = answers[id, default: MemberConnections.allowance].charge(

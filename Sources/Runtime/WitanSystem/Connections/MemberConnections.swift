@@ -36,7 +36,7 @@ package final class MemberConnections {
   private var hurries = Allowance(burst: 1, perSecond: 1)
   /// A client's only use of a fallback: it asks for the changes of members and for addresses, which
   /// are signed.
-  package var lineage: (question: () -> [UInt8], receive: ([UInt8]) -> Void)?
+  package var lineage: (question: () -> [UInt8], onAnswer: ([UInt8]) -> Void)?
   /// The limits for the connections between a node and other members.
   package var limits: FrameLimits? {
     didSet { for (route, connection) in open { limit(connection, for: route.purpose) } }
@@ -80,7 +80,7 @@ package final class MemberConnections {
 
   package func start(_ deliver: @escaping (TransportEvent) -> Void) {
     self.deliver = deliver
-    _ = book.receive(remembered)
+    _ = book.onFrame(remembered)
     dial()
     askForAddresses(round: 0)
   }
@@ -160,7 +160,7 @@ package final class MemberConnections {
     // A replaced key may have run up a debt.
     allowances = [:]
     book.setMembers(next.map(\.key))
-    _ = book.receive(remembered)
+    _ = book.onFrame(remembered)
     for (route, connection) in open where route.purpose.isPrimary && lacksAddresses {
       connections.send(book.question, over: connection)
     }
@@ -213,13 +213,13 @@ package final class MemberConnections {
   }
 
   /// Returns false if the frame isn't about addresses.
-  package func receiveAddresses(_ frame: [UInt8], from connection: Connection) -> Bool {
+  package func onAddressFrame(_ frame: [UInt8], from connection: Connection) -> Bool {
     guard AddressBook<Address>.handles(frame) else { return false }
     // A client has no address, and must not cause signature checks here.
     guard connection.channel.peer != nil || frame.count < Signature.byteCount,
       connection.addressFrames.take(at: SystemClock.uptime)
     else { return true }
-    if let answer = book.receive(frame) { connections.send(answer, over: connection) }
+    if let answer = book.onFrame(frame) { connections.send(answer, over: connection) }
     if connection.channel.peer != nil { dial() }
     return true
   }
@@ -295,11 +295,11 @@ package final class MemberConnections {
         openedFallback(connection, on: route)
       }
     case .frame(let frame) where identity == nil && route.rank != .regular:
-      guard !receiveAddresses(frame, from: connection) else { return }
-      if connection.addressFrames.take(at: SystemClock.uptime) { lineage?.receive(frame) }
+      guard !onAddressFrame(frame, from: connection) else { return }
+      if connection.addressFrames.take(at: SystemClock.uptime) { lineage?.onAnswer(frame) }
     case .frame(let frame):
       guard standing.allowsReceiving(Self.kind(of: frame)) else { return }
-      if !receiveAddresses(frame, from: connection) { deliver?(.frame(frame, from: .replica(id))) }
+      if !onAddressFrame(frame, from: connection) { deliver?(.frame(frame, from: .replica(id))) }
     case .read(let bytes, var pieces):
       // Clients decode on this thread, and nodes only decrypt.
       pieces += bytes >> (identity == nil ? 10 : 11)

@@ -74,7 +74,7 @@ extension MockNetwork {
 
   private func sendAddresses(_ frame: [UInt8], from sender: Int, to receiver: Int) {
     transmit(frame, from: sender, to: receiver) { network in
-      guard let answer = network.addressBooks[receiver].receive(frame) else { return }
+      guard let answer = network.addressBooks[receiver].onFrame(frame) else { return }
       network.sendAddresses(answer, from: receiver, to: sender)
     }
   }
