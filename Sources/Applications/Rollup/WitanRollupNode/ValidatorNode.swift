@@ -131,7 +131,7 @@ public final class ValidatorNode: Sendable {
   /// Runs on the transport's thread, which reads no more meanwhile.
   private func handle(_ event: TransportEvent) {
     switch event {
-    case .frame(let frame, .replica(let peer)): update { $0.receive(frame, from: peer, at: $1) }
+    case .frame(let frame, .replica(let peer)): update { $0.onFrame(frame, from: peer, at: $1) }
     case .connected(let peer): state.withLock { $0.validator.connect(peer) }
     case .disconnected(let peer, _): state.withLock { $0.validator.disconnect(peer) }
     case .unreachable(let peer, let address, let reason):

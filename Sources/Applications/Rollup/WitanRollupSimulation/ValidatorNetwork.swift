@@ -107,7 +107,7 @@ public struct ValidatorNetwork {
       for packet in draw.shuffled(exchange(&frames, with: [])) where roles[packet.to] != .offline {
         if draw.chance(disorder) { frames.append(packet) }
         guard isCut[packet.from] == isCut[packet.to], !draw.chance(disorder) else { continue }
-        validators[packet.to].receive(
+        validators[packet.to].onFrame(
           packet.frame, from: ReplicaID(machines[packet.from].id),
           at: now + machines[packet.to].skew)
       }

@@ -131,7 +131,7 @@ package struct Clients: RandomAccessCollection, Sendable {
     handle(.timer, at: client, on: &fabric)
   }
 
-  mutating func receive(
+  mutating func onPacket(
     _ position: UInt32, at client: Int, authenticatedKey: PublicKey?, on fabric: inout Fabric
   ) {
     let content = fabric.packets.content(at: position)
@@ -148,7 +148,7 @@ package struct Clients: RandomAccessCollection, Sendable {
       handle(.answer(answer), at: client, on: &fabric)
     case .tunnelled(.forwarded(let frame, let member)):
       let before = all[client].engine.waitingSince
-      receive(forwarded: frame, of: Int(member.rawValue), at: client, on: &fabric)
+      onForwardedResponse(frame, of: Int(member.rawValue), at: client, on: &fabric)
       guard all[client].engine.waitingSince != before else { return }
       choices[addresses[client]]?.recordProgress(of: client, through: fabric.names[sender])
     case .message, .frame, .request, .query, .tunnelled: break
@@ -156,8 +156,8 @@ package struct Clients: RandomAccessCollection, Sendable {
   }
 
   /// No connection vouches for a forwarded response, so the client checks its signature.
-  private mutating func receive(
-    forwarded frame: [UInt8], of member: Int, at client: Int, on fabric: inout Fabric
+  private mutating func onForwardedResponse(
+    _ frame: [UInt8], of member: Int, at client: Int, on fabric: inout Fabric
   ) {
     let node = fabric.names.count + client
     if let reply = try? Reply(decoding: frame) {

@@ -347,7 +347,7 @@ package struct Cluster: Sendable {
     switch event.kind {
     case .delivery where environment.fabric.network.hasNarrowNodes:
       environment.fabric.beginReceiving(event.number, at: node)
-    case .delivery, .receipt: receive(event)
+    case .delivery, .receipt: deliverPacket(of: event)
     case .verified: machines[node].endVerifying(event, in: &environment)
     case .frames: machines[node].takeFrames(event, in: &environment)
     case .task: machines[node].endTask(event, in: &environment)
@@ -370,7 +370,7 @@ package struct Cluster: Sendable {
   }
 
   /// Passes a packet that has arrived to its machine or client, unless a fault drops it.
-  private mutating func receive(_ event: ScheduledEvent) {
+  private mutating func deliverPacket(of event: ScheduledEvent) {
     let node = event.node
     let packet = event.number
     guard !environment.fabric.loses(packet, at: node) else {
@@ -380,14 +380,14 @@ package struct Cluster: Sendable {
       let key = ConnectionKeys.authenticatedKey(
         for: environment.fabric.packets.content(at: packet),
         from: environment.fabric.packets[packet].sender, among: machines)
-      return clients.receive(
+      return clients.onPacket(
         packet, at: node - machines.count, authenticatedKey: key, on: &environment.fabric)
     }
     guard !machines[node].postpones(event) else { return }
     guard machines[node].isUp, hasConnection(for: packet, to: node) else {
       return environment.fabric.drop(packet, at: node)
     }
-    machines[node].receive(packet, in: &environment)
+    machines[node].onPacket(packet, in: &environment)
   }
 
   @inline(__always)

@@ -5,11 +5,11 @@ import Witan
 extension Machine {
   /// A packet has arrived at the running machine.
   @inline(__always)
-  mutating func receive(_ packet: UInt32, in environment: inout Environment) {
+  mutating func onPacket(_ packet: UInt32, in environment: inout Environment) {
     if environment.fabric.packets[packet].isTunnelled,
       case .tunnelled(let frame) = environment.fabric.packets.content(at: packet)
     {
-      receive(frame, from: environment.fabric.packets[packet].sender, on: &environment.fabric)
+      onTunnelFrame(frame, from: environment.fabric.packets[packet].sender, on: &environment.fabric)
       return environment.fabric.packets.settle(packet)
     }
     guard processor.hasCosts, isHonest else { return hand(packet, in: &environment) }

@@ -4,7 +4,7 @@ import Witan
 /// those that other members forward to its host.
 extension Machine {
   /// Takes a frame from a client or from another machine. Every machine lists all clients.
-  mutating func receive(_ frame: TunnelFrame, from node: Int, on fabric: inout Fabric) {
+  mutating func onTunnelFrame(_ frame: TunnelFrame, from node: Int, on fabric: inout Fabric) {
     if case .forward(let call, let receivers, let lane) = frame {
       return forward(call, to: receivers, in: lane, of: UInt64(node), on: &fabric)
     }

@@ -47,11 +47,11 @@ struct ValidatorTests {
       PendingChain(genesis, scheme: scheme), signer: TestRollup.signer(0), seed: 1, at: 0)
     validator.connect(1)
     for nonce: UInt64 in 0..<1_024 {
-      validator.receive([1] + payment(nonce: nonce, by: 7).encoded, from: 1, at: 0)
+      validator.onFrame([1] + payment(nonce: nonce, by: 7).encoded, from: 1, at: 0)
     }
     for (time, count) in [(0, 0), (genesis.slot, 1)] {
       validator.tick(at: time)
-      validator.receive([1] + payment(nonce: 0).encoded, from: 1, at: time)
+      validator.onFrame([1] + payment(nonce: 0).encoded, from: 1, at: time)
       #expect(validator.queue.count == count)
     }
   }
@@ -76,7 +76,7 @@ struct ValidatorTests {
       func hasForwarded() -> Bool {
         validator.effects.contains { if case .send(frame, _) = $0 { true } else { false } }
       }
-      validator.receive(frame, from: 1, at: .seconds(1))
+      validator.onFrame(frame, from: 1, at: .seconds(1))
       #expect(!hasForwarded())
       validator.follow(status, blocks: [], at: .seconds(1))
       #expect(hasForwarded() == isForwarded)

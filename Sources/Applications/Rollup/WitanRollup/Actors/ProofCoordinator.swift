@@ -67,7 +67,7 @@ struct ProofCoordinator: Sendable {
     return .finalizeEpoch(epoch)
   }
 
-  mutating func receive(_ answer: [ProofPart]?, for chain: PendingChain, at now: Micros) {
+  mutating func onProofParts(_ answer: [ProofPart]?, for chain: PendingChain, at now: Micros) {
     let table = chain.tip.rules.timetable
     guard let open = session else { return }
     // The prover may have seen an earlier or later state of L1.

@@ -22,7 +22,7 @@ extension RollupValidator {
     if isSynced, !exchange(&hasSynced, with: true) {
       effects.append(.finished(.sync, transactions: chain.transactions, since: startedAt))
     }
-    receiveEarlyVotes(at: now)
+    retryEarlyVotes(at: now)
     takePart(at: now)
   }
 
@@ -79,6 +79,6 @@ extension RollupValidator {
   /// Passes on the prover's answer, or nil if there was none. A wrong or overdue proof is a
   /// failure, too.
   public mutating func proverAnswered(_ answer: [ProofPart]?, at now: Micros) {
-    coordinator.receive(answer, for: chain, at: now)
+    coordinator.onProofParts(answer, for: chain, at: now)
   }
 }

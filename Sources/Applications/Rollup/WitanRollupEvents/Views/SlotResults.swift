@@ -80,10 +80,10 @@ public struct SlotResults: EventView {
     case .attestationCreated:
       change(event) {
         $0.made += 1
-        if event.actor == $0.proposer { $0.receive(at: event.time) }
+        if event.actor == $0.proposer { $0.countArrival(at: event.time) }
       }
     case .attestationReceived:
-      change(event) { if event.subject == $0.proposer { $0.receive(at: event.time) } }
+      change(event) { if event.subject == $0.proposer { $0.countArrival(at: event.time) } }
     case .l1Submission:
       change(event) {
         $0.submittedAt = event.time
@@ -124,7 +124,7 @@ public struct SlotResults: EventView {
 }
 
 extension SlotResult {
-  fileprivate mutating func receive(at time: Micros) {
+  fileprivate mutating func countArrival(at time: Micros) {
     received += 1
     if let start, time <= start + deadline { receivedInTime += 1 }
   }
