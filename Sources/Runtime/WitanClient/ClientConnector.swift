@@ -67,7 +67,7 @@ final class ClientConnector {
     choice = NodeChoice(nodes.keys.sorted())
     replicas.keepsToConfigured = true
     replicas.greet = { [connections] connection in
-      let signed = TunnelFrame.signedHello(on: connection.channel.binding ?? [], chain: chain)
+      let signed = TunnelFrame.helloBytesToSign(on: connection.channel.binding ?? [], chain: chain)
       let signature = signed.withUnsafeBytes { signer.sign($0) }
       connections.send(TunnelFrame.hello(signer.publicKey, signature).encoded, over: connection)
     }

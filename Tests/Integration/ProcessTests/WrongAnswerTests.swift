@@ -53,7 +53,7 @@ struct WrongAnswerTests {
     var session = ClientSession(genesis: set.genesis, signer: set.client, timeOfDay: 0)
     var effects: [ClientSession.Effect] = []
     try session.light.follow(set.change)
-    session.adoptLatestMembers(into: &effects)
+    session.enterLatestEpoch(into: &effects)
     session.executed.raise(to: 200)
     switch response {
     case .replies(let replies):

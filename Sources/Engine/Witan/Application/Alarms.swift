@@ -159,7 +159,7 @@ extension ReplicatedApplication {
     do {
       try tx.attempt(recordingIn: block.log) { tx in
         try tx.state.meter.chargeWrite(bytes: size)
-        try tx.changeStorage(from: size, to: nil)
+        try tx.chargeQuota(from: size, to: nil)
         tx.state.map.put(alarm.key, nil)
         try tx.state.meter.charge(itemsOf: value)
         try wake(CBOR.decode(from: value), in: &tx)

@@ -23,7 +23,7 @@ extension ApplicationTransaction {
       func space(of entries: [[UInt8]]) -> Int {
         entries.reduce(0) { $0 + Meter.space(for: $1.count + entryValue.count) }
       }
-      try changeStorage(freeing: space(of: old), taking: space(of: new))
+      try chargeQuota(freeing: space(of: old), taking: space(of: new))
       for entry in old where !new.contains(entry) { state.map.put(entry, nil) }
       for entry in new where !old.contains(entry) { state.map.put(entry, entryValue) }
     } catch { throw state.meter.abort(error) }

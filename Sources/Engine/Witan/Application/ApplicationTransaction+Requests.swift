@@ -12,7 +12,7 @@ extension ApplicationTransaction {
     // client's session, so without this limit, requests of a few bytes could copy a large row into
     // each of many sessions.
     readableBytes = 4 * request.footprint
-    guard App.isShared(request) else {
+    guard App.isSharedByCalls(request) else {
       let results =
         run(operations[...], of: application, in: block, after: 0)
         ?? CallResult.aborted(.tooLarge).encoded

@@ -113,7 +113,7 @@ public struct ApplicationTransaction<App: ReplicatedApplication> {
   }
 
   private mutating func change(_ key: [UInt8], to bytes: [UInt8]?) throws {
-    try state.requireTable(of: key)
+    try state.rejectDroppedTable(of: key)
     if key[0] >= Access.private.rawValue { hasPrivateChanges = true }
     if !indexedTables.isEmpty { try updateIndexes(ofRow: key, to: bytes) }
     try put(key, bytes)
@@ -156,7 +156,7 @@ public struct ApplicationTransaction<App: ReplicatedApplication> {
     let row = try sender.bytes + encode(alarm)
     let size = StoredAlarm.keyBytes + row.count
     try state.meter.chargeWrite(bytes: size)
-    try changeStorage(from: nil, to: size)
+    try chargeQuota(from: nil, to: size)
     alarms.append((time, row))
   }
 
@@ -218,7 +218,7 @@ public struct ApplicationTransaction<App: ReplicatedApplication> {
   mutating func put(_ key: [UInt8], _ value: [UInt8]?) throws(AbortError) {
     try state.meter.chargeWrite(bytes: key.count + (value?.count ?? 0))
     if storageQuota() > 0 {
-      try changeStorage(
+      try chargeQuota(
         from: state.bytes(of: key).map { key.count + $0.count },
         to: value.map { key.count + $0.count })
     }
@@ -232,11 +232,11 @@ public struct ApplicationTransaction<App: ReplicatedApplication> {
 
   /// Counts the change of a row or an alarm against the storage quota, if there is one. `old` and
   /// `new` are its sizes in bytes before and after the change, or nil where it doesn't exist.
-  mutating func changeStorage(from old: Int?, to new: Int?) throws(AbortError) {
-    try changeStorage(freeing: old.map(Meter.space) ?? 0, taking: new.map(Meter.space) ?? 0)
+  mutating func chargeQuota(from old: Int?, to new: Int?) throws(AbortError) {
+    try chargeQuota(freeing: old.map(Meter.space) ?? 0, taking: new.map(Meter.space) ?? 0)
   }
 
-  mutating func changeStorage(freeing freed: Int, taking taken: Int) throws(AbortError) {
+  mutating func chargeQuota(freeing freed: Int, taking taken: Int) throws(AbortError) {
     let quota = storageQuota()
     guard quota > 0, freed != taken else { return }
     let before: UInt64 = state.map.record(ReservedKey.size()) ?? 0

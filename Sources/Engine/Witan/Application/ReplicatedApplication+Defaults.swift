@@ -11,7 +11,7 @@ extension ReplicatedApplication {
     }
     // Shared requests need no solver: execution stops before any command with claims in them, and
     // the client sends that command again in a request of its own.
-    guard Self.hasClaims, !Self.isShared(request) else { return nil }
+    guard Self.hasClaims, !Self.isSharedByCalls(request) else { return nil }
     var all: [Obligation] = []
     var budget: UInt64 = 0
     // Stop at the first command that exceeds the claim budget. This code runs on the thread that

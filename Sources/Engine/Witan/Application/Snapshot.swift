@@ -44,7 +44,7 @@ public struct Snapshot {
   ) -> [(key: Key, value: Value)] {
     get throws {
       try meter.charge(bytes: rows.range.start.count + rows.range.end.count)
-      try requireTable(of: rows.range.tablePrefix)
+      try rejectDroppedTable(of: rows.range.tablePrefix)
       var reader = RowReader(rows.range, in: map)
       var found: [(key: Key, value: Value)] = []
       do {
@@ -76,11 +76,11 @@ public struct Snapshot {
   @usableFromInline
   func read(_ key: [UInt8]) throws -> [UInt8]? {
     try meter.charge()
-    try requireTable(of: key)
+    try rejectDroppedTable(of: key)
     return try bytes(of: key)
   }
 
-  func requireTable(of key: @autoclosure () -> [UInt8]) throws(AbortError) {
+  func rejectDroppedTable(of key: @autoclosure () -> [UInt8]) throws(AbortError) {
     guard let prefix = droppedTables.first(where: { key().starts(with: $0) }) else { return }
     throw meter.abort(.noTable(name: RowRange(prefix: prefix).table))
   }

@@ -13,7 +13,7 @@ extension StateMap {
     let indexes: [Index]
   }
 
-  mutating func recordTables(_ tables: [TableLayout]) throws {
+  mutating func recordPublicTables(_ tables: [TableLayout]) throws {
     let listed = tables.filter { $0.access == .public }.sorted { $0.name < $1.name }.map { table in
       let indexes = table.indexes.sorted { $0.name < $1.name }
       return ListedTable(

@@ -37,7 +37,7 @@ struct OpenBlock: Sendable {
   var awaitedRequest: Digest? { verdict == nil ? requests.first?.digest : nil }
 
   /// Passes the requests that are proved by now, and queues the claims of the next one.
-  mutating func checkNextUnprovedRequest(
+  mutating func advanceToVerdict(
     with claims: inout ClaimScheduler, isVouchedFor: (Digest) -> Bool
   ) {
     hasNews = false
@@ -46,7 +46,7 @@ struct OpenBlock: Sendable {
       if finding.isOpen, !isVouchedFor(digest) {
         let leader = Sender.replica(block.header.proposer)
         guard
-          let rulings = claims.rulings(
+          let rulings = claims.requestRulings(
             on: requirement.allClaims, for: .validate(block), of: [leader])
         else { return }
         finding = requirement.finding(under: rulings)

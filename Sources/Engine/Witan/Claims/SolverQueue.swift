@@ -16,7 +16,7 @@ struct SolverQueue: Sendable {
   private var queue = FairQueue<Sender, Digest>()
 
   func hasSender(besides senders: [Sender]) -> Bool {
-    queue.count(ofLanes: { !senders.contains($0) }) > 0
+    queue.laneCount(where: { !senders.contains($0) }) > 0
   }
 
   /// Adds claims of the request or block `subject`.

@@ -188,7 +188,9 @@ package struct Audit: Sendable {
   }
 
   private func isSigned(_ signed: SignedStatement) -> Bool {
-    verifier.members(of: signed.statement.epoch).flatMap { verifier.seat(of: signed, in: $0) }
+    verifier.members(of: signed.statement.epoch).flatMap {
+      verifier.verifiedSeat(of: signed, in: $0)
+    }
       != nil
   }
 

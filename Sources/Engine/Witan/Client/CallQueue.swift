@@ -95,7 +95,7 @@ struct CallQueue: Sendable {
 
   /// Takes back a shared request that was never sent, so that its calls are packed anew. Returns
   /// false if it has only one call.
-  mutating func requeueUnsentCalls() -> Bool {
+  mutating func requeueIfShared() -> Bool {
     guard sent.count > 1 else { return false }
     waiting = exchange(&sent, with: [])[...] + waiting
     bytesInFlight = 0

@@ -202,7 +202,7 @@ public struct ClientEngine: Sendable {
     case .cancel(let tag): cancel(tag)
     case .reply(let reply, let key):
       if reply.body.outcome.isBusy, members.seat(of: reply.signer) != nil {
-        deliveries.recordBusy(reply.body.request, at: reply.signer, now.uptime)
+        deliveries.recordBusy(reply.body.request, from: reply.signer, at: now.uptime)
       }
       feed(.reply(reply, authenticatedKey: key))
     case .answer(let answer): feed(.answer(answer))
@@ -219,7 +219,9 @@ public struct ClientEngine: Sendable {
 
   /// Records when another client on the same connections last heard from a quorum, or asked whether
   /// the members have changed. This client then needn't ask as well.
-  mutating func recordCheckOfMembers(at time: Micros?) { session.othersCheckedMembersAt = time }
+  mutating func recordOthersCheckOfMembers(at time: Micros?) {
+    session.othersCheckedMembersAt = time
+  }
 
   /// Adopts the epoch changes that another client with the same settings has already verified.
   package mutating func catchUp(with other: LightClient, at moment: Moment) {
@@ -237,7 +239,7 @@ public struct ClientEngine: Sendable {
     while let tag = lastChances.takeDue(at: now.uptime) {
       if requests.sentTags.contains(tag) { calls[tag]?.isLate = true } else { cancel(tag) }
     }
-    resendRefusedRequest()
+    retryOrCancelRefusedRequest()
     if let due = session.timerDue, due <= now.uptime { feed(.timer) }
   }
 
@@ -248,7 +250,7 @@ public struct ClientEngine: Sendable {
   /// timeouts, this cancels all its calls instead, because a signed request can't be split. That
   /// makes room for later calls. Otherwise an overloaded network would mostly execute calls whose
   /// callers have already given up.
-  private mutating func resendRefusedRequest() {
+  private mutating func retryOrCancelRefusedRequest() {
     let busy = deliveries.takeRetries(at: now.uptime)
     guard !busy.isEmpty, let request = deliveries.request else { return }
     let open = requests.sentTags.compactMap { calls[$0] }
@@ -318,7 +320,7 @@ public struct ClientEngine: Sendable {
     while !isHeldBack, let operations = requests.nextRequest(byteLimit: limit, at: now.uptime) {
       // Another client may have used this key since the last request. Clients number their requests
       // from the time of day on, so skip ahead to that time.
-      session.skipNumbers(below: now.timeOfDay.rawValue)
+      session.skipNumbersIfIdle(below: now.timeOfDay.rawValue)
       let needsReceipt = requests.sentTags.first.flatMap { calls[$0] }?.call.needsReceipt == true
       feed(.submit(tag: Self.requestTag, operations: operations, withReceipt: needsReceipt))
     }
@@ -426,7 +428,7 @@ public struct ClientEngine: Sendable {
       let wasRepeated = exchange(&deliveries, with: Deliveries()).wasRepeated
       // The session has learned of a lower request size limit since these calls were packed
       // together. Nothing was sent, so queue the calls again for smaller requests.
-      if case .failure(.notSent(.tooLarge)) = result, requests.requeueUnsentCalls() { return }
+      if case .failure(.notSent(.tooLarge)) = result, requests.requeueIfShared() { return }
       parts = requests.finish(reply: bytes, wasRepeated: wasRepeated, at: now.uptime)
     } else if sessionTag == Self.rowsTag {
       parts = rows.finish(reply: bytes, at: now.uptime)

@@ -59,7 +59,7 @@ struct ClientPacing: Sendable {
 
   /// Records how long the present request or probe took. A repeated message doesn't enter the
   /// smoothed response time, because it is unknown which copy was answered (Karn's algorithm).
-  mutating func recordAnswered(isProbe: Bool, at now: Micros) {
+  mutating func recordResponseTime(isProbe: Bool, at now: Micros) {
     let time = now - sentAt
     if isProbe { latest.probe = time } else { latest.request = time }
     if !isRepeated { recordRoundTrip(time) }

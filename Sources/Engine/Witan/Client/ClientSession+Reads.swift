@@ -82,7 +82,7 @@ extension ClientSession {
       reads.append(
         PendingRead(
           tag: tag, query: makeQuery(.certified(since: since), question), kind: .certified))
-      sendQueryToNextMember(at: reads.count - 1, into: &effects)
+      askNextMemberOrGiveUp(at: reads.count - 1, into: &effects)
     }
   }
 
@@ -118,7 +118,7 @@ extension ClientSession {
       if now >= answers.repeatsAt { sendLineageQueryIfNoQuorum(into: &effects) }
     case .certified, .lineage:
       if let asked = reads[index].asked { slowMembers.insert(asked) }
-      sendQueryToNextMember(at: index, into: &effects)
+      askNextMemberOrGiveUp(at: index, into: &effects)
     }
   }
 
@@ -145,7 +145,7 @@ extension ClientSession {
       // its lineage. If the network has become slower, all answers arrive late like this. The
       // timeouts adapt only to replies of the present members, so the session must be able to
       // learn those members from a late answer.
-      if verifyAndAdoptLineage(of: answer, into: &effects) { adoptLatestMembers(into: &effects) }
+      if followLineage(of: answer, into: &effects) { enterLatestEpoch(into: &effects) }
       return
     }
     switch reads[index].kind {
@@ -160,14 +160,16 @@ extension ClientSession {
 
   /// Checks the signature of an answer to a fast or attested read, and returns the signer's seat
   /// (its index among the members). Nil unless a member of the present epoch has signed it.
-  private mutating func verifySigner(of answer: Answer, into effects: inout [Effect]) -> Seat? {
+  private mutating func admitAnswer(_ answer: Answer, into effects: inout [Effect]) -> Seat? {
     let statement = answer.statement
     // Correct replicas attach neither a certificate nor epoch changes to such an answer, so ignore
     // one that has them. The epoch changes would have to be followed before the answer's signature
     // could be checked.
     guard answer.body.certification == nil, answer.body.lineage.isEmpty else { return nil }
     guard statement.epoch == light.epoch else {
-      if statement.epoch > light.epoch { sendLineageQuery(to: answer.signer, into: &effects) }
+      if statement.epoch > light.epoch {
+        sendLineageQueryIfAllowed(to: answer.signer, into: &effects)
+      }
       return nil
     }
     let verified: Verified<Answer>
@@ -197,7 +199,7 @@ extension ClientSession {
     _ tally: MemberTally<AnswerContent>, into effects: inout [Effect]
   ) {
     let statement = answer.statement
-    guard let seat = verifySigner(of: answer, into: &effects) else { return }
+    guard let seat = admitAnswer(answer, into: &effects) else { return }
     let isOld = statement.sequence < reads[index].seen
     let content = isOld ? .nothing(seat) : content(of: answer, by: seat, agreement)
     if case .refused(let refusal) = answer.body.outcome { reads[index].refusal = refusal }
@@ -295,7 +297,7 @@ extension ClientSession {
   private mutating func countAttestedAnswer(
     _ answer: Answer, readAt index: Int, among answers: Attestations, into effects: inout [Effect]
   ) {
-    guard let seat = verifySigner(of: answer, into: &effects) else { return }
+    guard let seat = admitAnswer(answer, into: &effects) else { return }
     let sequence = answer.statement.sequence
     var content = AnswerContent.result(answer.statement.digest, after: sequence)
     if case .refused(let refusal) = answer.body.outcome {
@@ -324,7 +326,7 @@ extension ClientSession {
 
   /// Sends a certified read, or a query for epoch changes, to the next member. Gives up when every
   /// member has been asked the permitted number of times.
-  private mutating func sendQueryToNextMember(at index: Int, into effects: inout [Effect]) {
+  private mutating func askNextMemberOrGiveUp(at index: Int, into effects: inout [Effect]) {
     let count = UInt64(members.count)
     let rounds = reads[index].isLineage ? 1 : options.readRounds
     guard reads[index].attempts < rounds.multipliedClamped(by: count) else {
@@ -379,10 +381,10 @@ extension ClientSession {
       }
       let result = Success(bytes: bytes, block: answer.statement.sequence, proof: proof)
       finish(readAt: index, .success(result), into: &effects)
-      if light.epoch > known { adoptLatestMembers(into: &effects) }
+      if light.epoch > known { enterLatestEpoch(into: &effects) }
       return
     } catch { problem = error }
-    if light.epoch > known { adoptLatestMembers(into: &effects) }
+    if light.epoch > known { enterLatestEpoch(into: &effects) }
     guard let index = reads.firstIndex(where: { $0.query.number == query.number }) else { return }
     if case .ahead = problem, light.epoch > known {
       resendQueryForLatestEpoch(to: answer.signer, at: index, into: &effects)
@@ -398,7 +400,7 @@ extension ClientSession {
     }
     // Move on to the next member only if the unusable answer came from the member that was asked.
     // Any replica can send an unsolicited answer, and could otherwise use up the read's attempts.
-    if answer.signer == reads[index].asked { sendQueryToNextMember(at: index, into: &effects) }
+    if answer.signer == reads[index].asked { askNextMemberOrGiveUp(at: index, into: &effects) }
   }
 
   /// Repeats a read at the same replica, with a new query that names the latest known epoch. An
@@ -425,13 +427,14 @@ extension ClientSession {
     let checkedAt = max(confirmedAt ?? origin ?? now, othersCheckedMembersAt ?? 0)
     guard now - checkedAt > Self.silenceBeforeFollowing else { return }
     askedForEpochsAt = now
-    sendLineageQuery(to: members[Seat(Int(queryNumber % UInt64(members.count)))].id, into: &effects)
+    sendLineageQueryIfAllowed(
+      to: members[Seat(Int(queryNumber % UInt64(members.count)))].id, into: &effects)
   }
 
   /// Asks a replica for the changes of members after the latest known epoch. A faulty replica can
   /// trigger this by naming an invented epoch, so it is rate-limited: there is only one such query
   /// at a time, with a pause between queries.
-  mutating func sendLineageQuery(to replica: ReplicaID, into effects: inout [Effect]) {
+  mutating func sendLineageQueryIfAllowed(to replica: ReplicaID, into effects: inout [Effect]) {
     guard now >= followsAgainAt, !reads.contains(where: { $0.isLineage }) else { return }
     followsAgainAt = now + pacing.backoff(after: 0)
     reads.append(
@@ -441,7 +444,7 @@ extension ClientSession {
 
   /// Verifies and applies the epoch changes in an answer. Returns whether they led to a later
   /// epoch.
-  private mutating func verifyAndAdoptLineage(of answer: Answer, into effects: inout [Effect])
+  private mutating func followLineage(of answer: Answer, into effects: inout [Effect])
     -> Bool
   {
     let known = light.epoch
@@ -456,14 +459,14 @@ extension ClientSession {
   private mutating func onLineageAnswer(
     _ answer: Answer, readAt index: Int, into effects: inout [Effect]
   ) {
-    guard verifyAndAdoptLineage(of: answer, into: &effects) else {
-      if answer.signer == reads[index].asked { sendQueryToNextMember(at: index, into: &effects) }
+    guard followLineage(of: answer, into: &effects) else {
+      if answer.signer == reads[index].asked { askNextMemberOrGiveUp(at: index, into: &effects) }
       return
     }
     // The answer may have had only some of the epoch changes. Lift the rate limit, so that the next
     // reply from an unknown epoch starts another query at once.
     followsAgainAt = now
     reads.remove(at: index)
-    adoptLatestMembers(into: &effects)
+    enterLatestEpoch(into: &effects)
   }
 }

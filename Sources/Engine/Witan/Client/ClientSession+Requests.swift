@@ -106,7 +106,7 @@ extension ClientSession {
     guard awaits(reply) else { return }
     guard reply.statement.epoch == light.epoch else {
       if reply.statement.epoch > light.epoch {
-        sendLineageQuery(to: reply.signer, into: &effects)
+        sendLineageQueryIfAllowed(to: reply.signer, into: &effects)
       }
       return
     }
@@ -135,9 +135,9 @@ extension ClientSession {
       if reply.value.body.outcome != .refused(.notServing) {
         lastNumbers[seat] = reply.value.body.lastNumber
       }
-      guard skipUsedNumbers() else { return }
+      guard establishUnusedNumber() else { return }
       isNumberChecked = true
-      pacing.recordAnswered(isProbe: true, at: now)
+      pacing.recordResponseTime(isProbe: true, at: now)
       confirmedAt = now
       signAndSendRequest(bundle, into: &effects)
     case .requesting(let outstanding):
@@ -153,7 +153,7 @@ extension ClientSession {
   ///
   /// Returns whether a quorum has reported only numbers below `number`. If so, no request that has
   /// had a result used `number`, because a quorum has executed each such request.
-  private mutating func skipUsedNumbers() -> Bool {
+  private mutating func establishUnusedNumber() -> Bool {
     let reported = (0..<members.count).map { lastNumbers[Seat($0)] }
     if let used = members.credible(reported), used >= number { number = min(used, .max - 1) + 1 }
     let power = zip(members.members, reported).reduce(VotingPower(0)) { sum, entry in
@@ -235,7 +235,7 @@ extension ClientSession {
     executed.raise(to: sequence)
     confirmedAt = now
     renewTrustingPeriod(askedAt: pacing.sentAt)
-    pacing.recordAnswered(isProbe: false, at: now)
+    pacing.recordResponseTime(isProbe: false, at: now)
     switch outcome {
     case .result(let bytes):
       finish(

@@ -137,7 +137,7 @@ package struct ClientSession: Sendable {
   }
 
   /// Skips the numbers that another session with this key may have used in the meantime.
-  package mutating func skipNumbers(below next: UInt64) {
+  package mutating func skipNumbersIfIdle(below next: UInt64) {
     if case .idle = phase { number = max(number, next) }
   }
 
@@ -225,13 +225,13 @@ package struct ClientSession: Sendable {
     self.now = max(self.now, now)
     let before = light.epoch
     light.catchUp(with: other)
-    if light.epoch > before { adoptLatestMembers(into: &effects) }
+    if light.epoch > before { enterLatestEpoch(into: &effects) }
   }
 
   /// Switches to the members of the latest known epoch. Responses of the former members no longer
   /// count, so this discards them, gives up reads that need a quorum, and sends the present request
   /// to the new members.
-  mutating func adoptLatestMembers(into effects: inout [Effect]) {
+  mutating func enterLatestEpoch(into effects: inout [Effect]) {
     guard let members = light.verifier.members(of: light.epoch) else { return }
     self.members = members
     effects.append(.enteredEpoch(light.epoch, members))

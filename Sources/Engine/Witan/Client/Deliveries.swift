@@ -28,7 +28,7 @@ struct Deliveries: Sendable {
   init(request: Request? = nil) { self.request = request }
 
   /// Records that a member has refused a request as busy.
-  mutating func recordBusy(_ digest: Digest, at member: ReplicaID, _ now: Micros) {
+  mutating func recordBusy(_ digest: Digest, from member: ReplicaID, at now: Micros) {
     guard digest == request?.digest else { return }
     if !busy.contains(member) { busy.append(member) }
     // Wait between half the back-off and all of it. The request's digest serves as jitter, so that

@@ -66,7 +66,7 @@ struct ReadStrategy: Sendable {
   /// Whether the result of the present attempt ends the read. Otherwise the read pauses.
   mutating func acceptAsFinal(_ outcome: CallOutcome) -> Bool {
     switch exchange(&attempt, with: .pause) {
-    case .inRequest where Self.isWithoutRow(outcome), .barrier:
+    case .inRequest where Self.needsCertifiedRead(after: outcome), .barrier:
       least = outcome.block
       return false
     case .fast where isProved && outcome.block > 0: return false
@@ -82,7 +82,7 @@ struct ReadStrategy: Sendable {
   /// request, the epoch has changed, or the application refused the whole request, for example
   /// because the key can't pay a fee. The request's block can still serve as a barrier: any
   /// certified state from that block on is recent enough.
-  private static func isWithoutRow(_ outcome: CallOutcome) -> Bool {
+  private static func needsCertifiedRead(after outcome: CallOutcome) -> Bool {
     switch outcome.results.first {
     case .aborted(.tooLarge), .aborted(.malformed), .failure: true
     default: false

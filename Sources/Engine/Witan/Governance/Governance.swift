@@ -185,7 +185,7 @@ public struct Governance: Hashable, Codable, Sendable {
   /// If the next step of the pending change is ready, plans the end of the epoch for the first
   /// multiple of the checkpoint interval that is at least a window ahead. An end that is already
   /// planned never moves, because replicas rely on it to know how far they may vote.
-  mutating func planEndOfEpoch(at sequence: SequenceNumber) {
+  mutating func planEndOfEpochIfReady(asOf sequence: SequenceNumber) {
     guard plannedEnd == 0, nextStep != nil else { return }
     let interval = parameters.checkpointInterval
     let latest = sequence.advanced(by: parameters.window + interval - 1)
@@ -194,7 +194,7 @@ public struct Governance: Hashable, Codable, Sendable {
 
   /// Called at a sequence number at which the epoch may end. Takes the next step of the pending
   /// change if that step is ready, and plans the following one.
-  mutating func endEpochIfDue(at sequence: SequenceNumber) {
+  mutating func advancePendingChange(at sequence: SequenceNumber) {
     if let step = nextStep {
       let changed = step.parameters == parameters ? members.parameters : step.parameters
       if step.members != members.members || changed != members.parameters {
@@ -212,7 +212,7 @@ public struct Governance: Hashable, Codable, Sendable {
       hasChanged = true
     }
     plannedEnd = 0
-    planEndOfEpoch(at: sequence)
+    planEndOfEpochIfReady(asOf: sequence)
   }
 
   /// Makes the members that the application has named the pending ones.
@@ -221,7 +221,7 @@ public struct Governance: Hashable, Codable, Sendable {
   /// last change yet. The same choice counts only once in a row, or repeating it would undo an
   /// approved change, such as the replacement of a stolen key. Members that can't form an epoch are
   /// ignored, equally by all replicas (F41).
-  mutating func setPendingMembers(
+  mutating func considerChosenMembers(
     _ named: [Member], at sequence: SequenceNumber
   ) throws(MembershipError) {
     let digest = SHA256.hash(named.flatMap(\.encoded))
@@ -235,7 +235,7 @@ public struct Governance: Hashable, Codable, Sendable {
     // ever.
     if changed.isChoicePending { changed.ready = ready.filter(named.map(\.key).contains) }
     self = changed
-    planEndOfEpoch(at: sequence)
+    planEndOfEpochIfReady(asOf: sequence)
   }
 
   /// Installs the named members at once, without waiting until they are ready. Only scripted tests

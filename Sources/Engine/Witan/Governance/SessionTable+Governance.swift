@@ -32,7 +32,7 @@ extension SessionTable {
       approval = .counted
     case nil: break
     }
-    governance.planEndOfEpoch(at: header.height)
+    governance.planEndOfEpochIfReady(asOf: header.height)
     saveGovernance()
     return (try? CBOR.encode(approval)) ?? []
   }
@@ -46,10 +46,10 @@ extension SessionTable {
     guard mayEnd || named != nil else { return }
     let before = governance
     defer { if governance != before { saveGovernance() } }
-    if mayEnd { governance.endEpochIfDue(at: execution.sequence) }
+    if mayEnd { governance.advancePendingChange(at: execution.sequence) }
     guard let named else { return }
     guard skipsReadiness else {
-      return try governance.setPendingMembers(named, at: execution.sequence)
+      return try governance.considerChosenMembers(named, at: execution.sequence)
     }
     if execution.mayEndEpoch { try governance.installMembersAtOnce(named) }
   }

@@ -51,7 +51,7 @@ struct HistoryChain {
   mutating func next(in epoch: Epoch?, upTo end: SequenceNumber?) throws -> Step? {
     try openFiles()
     for index in open.indices {
-      if let step = takeEarlierRecords(of: index) { return step }
+      if let step = verifyEarlierRecords(inFile: index) { return step }
     }
     guard position < end ?? SequenceNumber(.max) else { return nil }
     verifySignaturesAhead()
@@ -80,7 +80,7 @@ struct HistoryChain {
   }
 
   /// Handles a file's records up to the position, and stops after a valid checkpoint.
-  private mutating func takeEarlierRecords(of index: Int) -> Step? {
+  private mutating func verifyEarlierRecords(inFile index: Int) -> Step? {
     let path = open[index].path
     while let record = open[index].records.first {
       guard record.sequence <= position else { break }

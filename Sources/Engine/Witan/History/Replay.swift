@@ -95,7 +95,7 @@ struct Replay: Sendable {
     let before = governance
     let plan = ExecutionPlan(next, &sessions)
     let log = listing ? TransactionLog(of: next.header) : nil
-    let result = application.result(of: plan.execution, recordingIn: log)
+    let result = application.executeBlock(plan.execution, recordingIn: log)
     let replies = plan.finish(with: result, &sessions)
     guard application.state.reader.failures + sessions.state.reader.failures == 0 else {
       throw StateError.storeLost

@@ -111,7 +111,7 @@ extension Engine {
   }
 
   /// The application has installed a stored state, or failed to.
-  mutating func recordInstalled(_ summary: CheckpointSummary, succeeded: Bool) {
+  mutating func finishInstall(of summary: CheckpointSummary, succeeded: Bool) {
     let reader = sessions.state.reader
     let failures = reader.failures
     let table = SessionTable(StateMap(root: summary.systemRoot, reader), of: replica.genesis)
@@ -181,7 +181,7 @@ extension Engine {
     postponed = []
   }
 
-  mutating func recordDamage(in question: Question) {
+  mutating func recoverFromFailedRead(in question: Question) {
     switch question {
     case .query(let ticket, _, let checkpoint):
       sendQueryResult(ticket, QueryResult(outcome: .refused(.notServing), at: replica.executed))

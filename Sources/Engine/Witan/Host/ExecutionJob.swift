@@ -24,7 +24,7 @@ public struct ExecutionJob: Sendable {
   fileprivate let generation: UInt64
 
   public consuming func run() -> Done {
-    let result = application.result(of: execution)
+    let result = application.executeBlock(execution)
     let deadline = application.deadline
     return Done(job: self, result: result, deadline: deadline)
   }
@@ -71,7 +71,7 @@ extension Host {
 }
 
 extension Deployment {
-  mutating func result(of execution: Execution, recordingIn log: TransactionLog? = nil)
+  mutating func executeBlock(_ execution: Execution, recordingIn log: TransactionLog? = nil)
     -> ExecutionResult
   {
     let before = state.checksum

@@ -96,7 +96,7 @@ struct ExecutionPlan: Sendable {
     let parameters = sessions.governance.parameters
     let isNew = sessions.governance.hasChanged
     let isCheckpoint =
-      parameters.isCheckpoint(block, plannedEnd: sessions.governance.plannedEnd)
+      parameters.forcesCheckpoint(block, plannedEnd: sessions.governance.plannedEnd)
       || sessions.changedBytes >= parameters.checkpointBytes
     execution = Execution(
       block: block, requests: running,

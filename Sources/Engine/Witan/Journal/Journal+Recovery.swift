@@ -93,12 +93,12 @@ extension Journal {
       case .locked(let lock):
         updateSlot(at: lock.header.height) { slot in
           slot.lock = lock
-          slot.forgetBlocks(butFor: slot.blocks.last?.digest)
+          slot.dropUnusedBlocks(keeping: slot.blocks.last?.digest)
         }
       case .decided(let certificate):
         updateSlot(at: certificate.sequence) { slot in
           slot.decided = certificate
-          slot.forgetBlocks(butFor: slot.blocks.last?.digest)
+          slot.dropUnusedBlocks(keeping: slot.blocks.last?.digest)
         }
       case .viewChange(let viewChange): collectForNewView(viewChange)
       case .opened(let newView):
@@ -249,13 +249,13 @@ extension Journal.Record {
 extension Journal.Recovery.SlotRecords {
   /// Adds a block. Only the latest block and those that are locked or decided are kept.
   mutating func add(_ block: Block) {
-    forgetBlocks(butFor: nil)
+    dropUnusedBlocks(keeping: nil)
     blocks.removeAll { $0.digest == block.digest }
     blocks.append(block)
   }
 
   /// Removes all blocks except the locked one, the decided one, and the one with the digest `last`.
-  mutating func forgetBlocks(butFor last: Digest?) {
+  mutating func dropUnusedBlocks(keeping last: Digest?) {
     guard blocks.contains(where: { $0.digest != last }) else { return }
     let counting = [lock?.header.digest, decided?.digest, last]
     blocks.removeAll { block in !counting.contains { $0 == block.digest } }

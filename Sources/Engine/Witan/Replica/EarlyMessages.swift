@@ -39,7 +39,7 @@ struct EarlyMessages: Sendable {
   /// kind, view and sequence from that sender is already stored.
   mutating func store(_ message: Verified<Message>, from seat: Seat) -> Bool {
     guard let statement = message.value.signed?.statement else { return false }
-    let size = Self.size(of: message.value)
+    let size = Self.proposedBlockBytes(in: message.value)
     guard kept[seat.index].count < messageQuota, bytes[seat.index] + size <= byteQuota,
       positions[seat.index].insert(
         Position(
@@ -67,7 +67,7 @@ struct EarlyMessages: Sendable {
     return all
   }
 
-  private static func size(of message: Message) -> Int {
+  private static func proposedBlockBytes(in message: Message) -> Int {
     guard case .prePrepare(let proposal) = message else { return 0 }
     return proposal.body.footprint
   }

@@ -9,7 +9,7 @@ extension Replica {
   mutating func onPrePrepare(
     _ proposal: Sealed<Block>, as message: Verified<Message>, into effects: inout Effects
   ) -> MessageError? {
-    if let earlyOrStale = earlyOrStale(proposal.statement, message) {
+    if let earlyOrStale = deferOrRejectUnlessCurrent(proposal.statement, message) {
       return earlyOrStale.rejection
     }
     let sequence = proposal.statement.sequence
@@ -20,7 +20,7 @@ extension Replica {
     if mayEndEpoch(before: sequence) { return storeEarlyMessage(message, or: .aboveWindow) }
     if let first = window[sequence].proposal {
       guard first.header.digest != digest else {
-        return storeProposedBlock(proposal.body, into: &effects) ? nil : .duplicate
+        return resumeAgreement(with: proposal.body, into: &effects) ? nil : .duplicate
       }
       let signedStatement = signedStatement(
         .prePrepare, (first.header.digest, first.signature), view: view, at: sequence,
@@ -40,7 +40,9 @@ extension Replica {
   mutating func onPrepare(
     _ vote: SignedStatement, as message: Verified<Message>, into effects: inout Effects
   ) -> MessageError? {
-    if let earlyOrStale = earlyOrStale(vote.statement, message) { return earlyOrStale.rejection }
+    if let earlyOrStale = deferOrRejectUnlessCurrent(vote.statement, message) {
+      return earlyOrStale.rejection
+    }
     guard let seat = message.seat, seat != leader else {
       return .improper("a prepare for its own proposal")
     }
@@ -61,7 +63,9 @@ extension Replica {
   mutating func onCommit(
     _ vote: SignedStatement, as message: Verified<Message>, into effects: inout Effects
   ) -> MessageError? {
-    if let earlyOrStale = earlyOrStale(vote.statement, message) { return earlyOrStale.rejection }
+    if let earlyOrStale = deferOrRejectUnlessCurrent(vote.statement, message) {
+      return earlyOrStale.rejection
+    }
     guard let seat = message.seat else { return .unsolicited }
     let sequence = vote.statement.sequence
     let outcome = window[sequence].commits.add(
@@ -132,9 +136,9 @@ extension Replica {
     // A replica that has left its view must not prepare any more blocks in it (F25). The commits
     // that it has already collected may still decide a block, so `decideIfCommitted` runs in both
     // phases.
-    if phase == .active { isNews = checkAgainstParent(at: sequence, into: &effects) }
+    if phase == .active { isNews = linkOrRejectProposal(at: sequence, into: &effects) }
     if phase == .active {
-      requestValidation(at: sequence, into: &effects)
+      validateProposal(at: sequence, into: &effects)
       if sendPrePrepareOrPrepare(at: sequence, into: &effects) { isNews = true }
       if canSendCommit(sequence) {
         lockAndSendCommit(at: sequence, into: &effects)
@@ -142,7 +146,7 @@ extension Replica {
       }
     }
     if decideIfCommitted(at: sequence, into: &effects) { isNews = true }
-    if phase == .active, !window[sequence].isAnchored, isDecidedAndAnchored(sequence) {
+    if phase == .active, !window[sequence].isAnchored, canAnchorDecided(at: sequence) {
       anchorDecided(at: sequence, into: &effects)
       isNews = true
     }
@@ -152,7 +156,9 @@ extension Replica {
   /// Checks a proposal against its parent, the preceding block, once that is known, and marks it as
   /// linked. Returns true if it did. A proposal that doesn't fit is dropped, and its leader is
   /// suspected unless it may have missed a later view.
-  private mutating func checkAgainstParent(at sequence: SequenceNumber, into effects: inout Effects)
+  private mutating func linkOrRejectProposal(
+    at sequence: SequenceNumber, into effects: inout Effects
+  )
     -> Bool
   {
     guard window[sequence].state == .unlinked, let proposal = window[sequence].proposal,
@@ -250,8 +256,7 @@ extension Replica {
   /// proposes again. A quorum has prepared such a block, so it stays valid even if the
   /// application's state has changed since. Refusing it wouldn't help, because the view can't begin
   /// with a different block.
-  private mutating func requestValidation(at sequence: SequenceNumber, into effects: inout Effects)
-  {
+  private mutating func validateProposal(at sequence: SequenceNumber, into effects: inout Effects) {
     guard window[sequence].state == .linked, let block = window[sequence].proposedBlock else {
       return
     }
@@ -405,7 +410,7 @@ extension Replica {
     let certificate = PreparedCertificate(
       header: proposal.header, epoch: position.epoch, view: view, proposal: proposal.signature,
       prepares: window[sequence].prepares.votes(for: digest))
-    persistLock(.prepared(certificate), into: &effects)
+    adoptLock(.prepared(certificate), into: &effects)
     effects.report(.prepared(sequence, digest, view))
     guard let seat = ownSeat else { return }
     let commit = sign(.commit, view: view, sequence: sequence, digest: digest)
@@ -418,7 +423,7 @@ extension Replica {
 
   /// Decides the slot if a quorum has sent commits and the block is here, and returns true if it
   /// did. A slot is decided only once, so further commits trigger nothing (F10). A missing block is
-  /// fetched by `fetchBlocksOfNewView`.
+  /// fetched by `fetchMissingBlocks`.
   private mutating func decideIfCommitted(at sequence: SequenceNumber, into effects: inout Effects)
     -> Bool
   {
@@ -437,14 +442,14 @@ extension Replica {
     let sequence = decision.sequence
     let digest = decision.block.digest
     if decision.certificate.view > view {
-      waitFor(view: decision.certificate.view, into: &effects)
+      skipAhead(toView: decision.certificate.view, into: &effects)
     }
     window[sequence].decision = decision.certificate
     window[sequence].storeAndDropUnused(decision.block)
     if window.contains(sequence),
       window[sequence].lock.map({ $0.view < decision.certificate.view }) ?? true
     {
-      persistLock(.committed(decision.certificate, decision.block.header), into: &effects)
+      adoptLock(.committed(decision.certificate, decision.block.header), into: &effects)
     }
     effects.append(.persist(.block(decision.block)))
     effects.append(.persist(.decided(decision.certificate)))

@@ -24,7 +24,7 @@ extension Replica {
 
   /// Requests the missing blocks that the new-view proposed again. Also requests the next block to
   /// execute if a quorum has sent commits for it, but this replica never accepted its pre-prepare.
-  mutating func fetchBlocksOfNewView(into effects: inout Effects) {
+  mutating func fetchMissingBlocks(into effects: inout Effects) {
     let next = execution.executed.next
     guard window.contains(next) else { return }
     for raw in window.sequences(from: next, atMost: Self.slotsPerAnswer) {
@@ -73,7 +73,7 @@ extension Replica {
     guard window.contains(sequence) else {
       return sequence <= window.low ? .staleSequence : .unsolicited
     }
-    if storeBlockForNewView(block, into: &effects) { return nil }
+    if resumeOpeningView(with: block, into: &effects) { return nil }
     // A quorum's commits decide a block even if its proposal never arrived.
     if window[sequence].proposal == nil, !window[sequence].isDecided,
       !mayEndEpoch(before: sequence),
@@ -84,7 +84,7 @@ extension Replica {
       advanceSlots(from: sequence, into: &effects)
       return nil
     }
-    if storeProposedBlock(block, into: &effects) { return nil }
+    if resumeAgreement(with: block, into: &effects) { return nil }
     // Several peers were asked for the block, so correct ones may answer after it has arrived.
     // Treat such answers as duplicates, which cost the sender nothing.
     let isHere = window[sequence].isDecided || window[sequence].block(block.digest) != nil
@@ -93,7 +93,7 @@ extension Replica {
 
   /// Stores a block whose proposal is already accepted in this view. Returns false if the block
   /// isn't missing.
-  mutating func storeProposedBlock(_ block: Block, into effects: inout Effects) -> Bool {
+  mutating func resumeAgreement(with block: Block, into effects: inout Effects) -> Bool {
     let sequence = block.header.height
     guard window[sequence].proposedDigest == block.digest, !window[sequence].isDecided,
       window[sequence].block(block.digest) == nil

@@ -27,7 +27,7 @@ extension Replica {
     if let certificate = known.compactMap(\.self).first(where: { $0.sequence == sequence }) {
       onCheckpointCertificate(certificate, into: &effects)
     } else {
-      makeStableIfCertified(at: sequence, into: &effects)
+      evaluateCheckpointVotes(at: sequence, into: &effects)
     }
   }
 
@@ -43,14 +43,14 @@ extension Replica {
       ? checkpoints.recordVoteBeyondWindow(vote, seat: seat)
       : checkpoints.add(vote, seat: seat, members: members)
     guard outcome == .counted else { return rejectSecondVote(vote, outcome, into: &effects) }
-    if !isBeyond { makeStableIfCertified(at: statement.sequence, into: &effects) }
+    if !isBeyond { evaluateCheckpointVotes(at: statement.sequence, into: &effects) }
     return nil
   }
 
   /// Makes a checkpoint stable if a quorum has voted for the state that this replica has (F33).
   /// Reports a divergence if the quorum voted for another state, or a split if no state can get a
   /// quorum.
-  private mutating func makeStableIfCertified(
+  private mutating func evaluateCheckpointVotes(
     at sequence: SequenceNumber, into effects: inout Effects
   ) {
     guard sequence > window.low, let image = checkpoints.ownState(at: sequence),
@@ -69,7 +69,7 @@ extension Replica {
       CheckpointCertificate(
         summary: image.summary, epoch: position.epoch, signatures: signatures),
       into: &effects)
-    endTurnAtCheckpoint(into: &effects)
+    endTurnIfNearlyOver(into: &effects)
   }
 
   // MARK: Certificates

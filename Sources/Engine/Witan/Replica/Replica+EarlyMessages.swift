@@ -9,7 +9,7 @@ extension Replica {
   /// Returns nil if a pre-prepare or vote can be handled now: it belongs to this epoch, to the open
   /// view and to the window. Any other message is refused, or stored if it is merely early.
   @inline(__always)
-  mutating func earlyOrStale(
+  mutating func deferOrRejectUnlessCurrent(
     _ statement: Statement, _ message: Verified<Message>
   ) -> EarlyOrStale? {
     if let rejection = epochError(for: statement.epoch) {

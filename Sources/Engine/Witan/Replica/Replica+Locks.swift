@@ -5,7 +5,7 @@ extension Replica {
   /// Replaces a slot's lock, and writes the block and then the lock to the journal. Every lock must
   /// be written, because a restart restores only written locks and doesn't derive them from other
   /// records.
-  mutating func persistLock(_ lock: Lock, into effects: inout Effects) {
+  mutating func adoptLock(_ lock: Lock, into effects: inout Effects) {
     let sequence = lock.header.height
     window[sequence].lock = lock
     if let block = window[sequence].block(lock.digest) { effects.append(.persist(.block(block))) }
@@ -27,7 +27,7 @@ extension Replica {
   /// Whether a slot is decided, its lock is on the decided block, and that block extends the chain
   /// of locked blocks from the stable checkpoint.
   @inline(__always)
-  mutating func isDecidedAndAnchored(_ sequence: SequenceNumber) -> Bool {
+  mutating func canAnchorDecided(at sequence: SequenceNumber) -> Bool {
     guard let decided = window[sequence].decidedDigest, decided == window[sequence].lockDigest,
       let lock = window[sequence].lock
     else { return false }
@@ -46,6 +46,6 @@ extension Replica {
     guard let decision = window[sequence].decided, let old = window[sequence].lock, !old.isDecided,
       old.view < view
     else { return }
-    persistLock(.committed(decision.certificate, decision.block.header), into: &effects)
+    adoptLock(.committed(decision.certificate, decision.block.header), into: &effects)
   }
 }

@@ -78,7 +78,7 @@ extension Replica {
       window[sequence].add(decision.block, limit: .max)
     }
     // A decision or lock from a later view proves that a quorum has left the restored view. Stop
-    // voting in it and wait for the later view, as `waitFor(view:into:)` does.
+    // voting in it and wait for the later view, as `skipAhead(toView:into:)` does.
     let latest = max(window[sequence].decision?.view ?? 0, lock?.view ?? 0)
     if latest > view {
       view = latest
@@ -98,13 +98,13 @@ extension Replica {
 
   /// After a restart, sends the view-change or the commits that follow from the journal again,
   /// because they may not have left before the crash. They are the same statements as before.
-  mutating func resendAfterRestart(into effects: inout Effects) {
+  mutating func resumeAfterRestart(into effects: inout Effects) {
     guard phase == .active else {
       if let viewChange = ownViewChange {
         effects.append(.send(.viewChange(viewChange), to: nil))
         // Check for a quorum at once: if this replica alone has a quorum's voting power, no other
         // view-change needs to arrive.
-        checkForViewChangeQuorum(into: &effects)
+        advanceViewChange(into: &effects)
       } else {
         viewChanges.openingSince = now
       }

@@ -218,8 +218,8 @@ extension Replica {
     let lastChange = lineage.change(to: verifier.latestEpoch)?.certificate
     for case let certificate? in [offer.stable, stable, lastChange] {
       guard let signers = lineage.members(of: certificate.epoch) else { continue }
-      transfer.recordCertified(
-        certificate.sequence, window: verifier.parameters(of: signers).window)
+      transfer.raiseOldestUseful(
+        givenCertified: certificate.sequence, window: verifier.parameters(of: signers).window)
     }
     let isUseful = usefulStates
     guard isUseful(offer) else { return .staleSequence }
@@ -317,7 +317,7 @@ extension Replica {
   mutating func onChunk(
     _ chunk: StateChunk, from peer: ReplicaID, into effects: inout Effects
   ) -> MessageError? {
-    guard let isValid = transfer.matchWithQuery(chunk, from: peer, at: now) else {
+    guard let isValid = transfer.settleQuery(with: chunk, from: peer, at: now) else {
       return .unsolicited
     }
     if isValid {
@@ -360,7 +360,7 @@ extension Replica {
       // because a restart uses the installed state only if the journal has its certificate too.
       effects.append(.persist(.stable(certificate)))
     }
-    if position.epoch == epoch { reportProposedRequests(into: &effects) }
+    if position.epoch == epoch { resetProposedRequests(into: &effects) }
     resumeAfterWindowMove(into: &effects)
     return nil
   }
@@ -368,7 +368,7 @@ extension Replica {
   /// Tells the host which requests are still proposed after a state was installed: only those in
   /// the window's blocks. Requests that were proposed below the installed state may or may not have
   /// been executed in it, so the host checks all waiting requests again.
-  private mutating func reportProposedRequests(into effects: inout Effects) {
+  private mutating func resetProposedRequests(into effects: inout Effects) {
     effects.append(.beganView)
     for raw in window.sequences {
       if let block = window[SequenceNumber(raw)].proposedBlock { effects.append(.proposed(block)) }

@@ -27,7 +27,7 @@ extension Replica {
   mutating func onStatusTimer(into effects: inout Effects) {
     guard !isFollower else {
       rounds.number &+= 1
-      rotateSourceAndSubscribe(into: &effects)
+      renewSubscription(into: &effects)
       return timers.set(.status, at: now + feedRound)
     }
     let isRegular = now - max(rounds.start, rounds.regularAt) >= Self.regularInterval
@@ -55,11 +55,11 @@ extension Replica {
       // other message (F21).
       effects.append(.send(.viewChange(viewChange), to: nil))
     }
-    fetchBlocksOfNewView(into: &effects)
+    fetchMissingBlocks(into: &effects)
     fetchMissingViewChanges(into: &effects)
     if phase == .changingView, isLeader {
       viewChanges.requestedBlocks.removeAll()
-      checkForViewChangeQuorum(into: &effects)
+      advanceViewChange(into: &effects)
     }
     // At the high watermark or a possible end of the epoch, execution needs a checkpoint
     // certificate to continue. Ask for the certificate itself, in a manifest, because members that
@@ -80,7 +80,7 @@ extension Replica {
     // sources (the nodes configured to feed it blocks) would answer it then, so subscribe there
     // too.
     if isRegular, !following.sources.isEmpty, !hearsQuorum {
-      rotateSourceAndSubscribe(into: &effects)
+      renewSubscription(into: &effects)
     }
     if let split = checkpoints.findSplit(savedBefore: now - pacemaker.viewTimeout, members: members)
     {
@@ -182,7 +182,7 @@ extension Replica {
       return nil
     }
     guard members.seat(of: status.signer) == seat else { return .futureView }
-    recordStanding(status, of: seat, into: &effects)
+    processStanding(status, of: seat, into: &effects)
     guard !probe.isAnswer else { return onStatusAnswer(status, seat: seat) }
     guard allowances.takeTokens(1, by: seat, at: now) else { return .overQuota }
     probe.isAnswer = true

@@ -50,7 +50,7 @@ struct Slot: Sendable {
   var isAnchored = false
   /// The prepared or commit certificate from the latest view that this replica has for the
   /// sequence. The replica must show it in its view-changes. Set it with
-  /// `Replica.persistLock(_:into:)`, which also writes it to the journal.
+  /// `Replica.adoptLock(_:into:)`, which also writes it to the journal.
   var lock: Lock? {
     didSet { lockDigest = lock?.digest }
   }

@@ -118,7 +118,7 @@ struct StateTransfer: Sendable {
 
   /// Raises `oldestUseful` after a checkpoint is known to be certified. Members vote only within
   /// their window, so its correct signers had a stable checkpoint at most one window before it.
-  mutating func recordCertified(_ sequence: SequenceNumber, window: UInt64) {
+  mutating func raiseOldestUseful(givenCertified sequence: SequenceNumber, window: UInt64) {
     oldestUseful = max(
       oldestUseful, SequenceNumber(sequence.distance(after: SequenceNumber(window))))
   }
@@ -309,7 +309,7 @@ struct StateTransfer: Sendable {
   /// Matches a received chunk with its query, and updates the statistics of its sender. Returns
   /// true if the chunk contains only requested pages, false if it is invalid, and nil if it answers
   /// no open query or probe. The sender of an invalid chunk is excluded from further queries.
-  mutating func matchWithQuery(_ chunk: StateChunk, from peer: ReplicaID, at now: Micros) -> Bool? {
+  mutating func settleQuery(with chunk: StateChunk, from peer: ReplicaID, at now: Micros) -> Bool? {
     guard let index = requests.firstIndex(where: { $0.digest == chunk.query && $0.peer == peer })
     else {
       guard timeouts >= Self.stalled,

@@ -2,7 +2,7 @@
 /// client would exchange with a member directly.
 package enum TunnelFrame: Equatable, Sendable {
   /// A client's first frame to its node. It proves that the connection belongs to the key: see
-  /// ``signedHello(on:chain:)``.
+  /// ``helloBytesToSign(on:chain:)``.
   case hello(PublicKey, Signature)
   /// A client asks its node to pass a call on to these members.
   case forward([UInt8], to: [ReplicaID], Tunnel.Lane)
@@ -26,7 +26,7 @@ package enum TunnelFrame: Equatable, Sendable {
 
   /// The bytes that a client signs for its hello. `binding` is a secret of the TLS session, so the
   /// signature is of no use on another connection.
-  package static func signedHello(on binding: [UInt8], chain: Digest) -> [UInt8] {
+  package static func helloBytesToSign(on binding: [UInt8], chain: Digest) -> [UInt8] {
     Array("witan/1k".utf8) + chain.bytes + binding
   }
 }

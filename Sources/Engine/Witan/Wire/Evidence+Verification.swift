@@ -118,7 +118,7 @@ extension Evidence {
     let epoch = signed.statement.epoch
     guard let members = verifier.members(of: epoch) else { throw .unknownEpoch(epoch) }
     guard members.seat(of: signed.signer) != nil else { throw .notMember(signed.signer) }
-    guard verifier.seat(of: signed, in: members) != nil else { throw .badSignature }
+    guard verifier.verifiedSeat(of: signed, in: members) != nil else { throw .badSignature }
   }
 }
 

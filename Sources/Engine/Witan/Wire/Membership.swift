@@ -65,7 +65,7 @@ public struct Membership: Sendable, Canonical {
   ) throws(MembershipError) {
     changed = parameters.map(ChangedParameters.init)
     let sorted = members.sorted { $0.id < $1.id }
-    quorum = Quorum(total: try Self.totalPower(of: sorted))
+    quorum = Quorum(total: try Self.validatedTotalPower(of: sorted))
     self.members = sorted
     self.credits = credits
     order = LeaderOrder(
@@ -73,7 +73,7 @@ public struct Membership: Sendable, Canonical {
     digest = encodedDigest
   }
 
-  private static func totalPower(
+  private static func validatedTotalPower(
     of members: [Member]
   ) throws(MembershipError) -> VotingPower {
     guard !members.isEmpty else { throw .empty }

@@ -107,7 +107,7 @@ public struct Parameters: Hashable, Sendable, Canonical {
   /// Whether a checkpoint follows this block, however little the state has changed. An empty block
   /// asks for a checkpoint, except on the way to the planned end of an epoch. That takes a whole
   /// window of them, and requests would have to wait for as many saves.
-  func isCheckpoint(_ block: Block, plannedEnd: SequenceNumber) -> Bool {
+  func forcesCheckpoint(_ block: Block, plannedEnd: SequenceNumber) -> Bool {
     let height = block.header.height
     return height.rawValue.isMultiple(of: checkpointInterval)
       || block.requests.isEmpty && height >= plannedEnd

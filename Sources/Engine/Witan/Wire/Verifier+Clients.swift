@@ -3,7 +3,7 @@ extension Verifier {
   /// Checks the signer's membership and its signature.
   public func verify(_ reply: Reply) throws(MessageError) -> Verified<Reply> {
     guard reply.statement.kind == .reply else { throw .contradictory("the kind of a reply") }
-    return try markVerified(reply, signed: reply.signed)
+    return try verifySignature(of: reply, signed: reply.signed)
   }
 
   /// Verifies a reply from a connection whose peer has authenticated itself with
@@ -26,7 +26,7 @@ extension Verifier {
     guard answer.statement.kind == .answer else { throw .contradictory("the kind of an answer") }
     let updated = try following(answer.body.lineage)
     guard let certification = answer.body.certification else {
-      return try updated.markVerified(answer, signed: answer.signed)
+      return try updated.verifySignature(of: answer, signed: answer.signed)
     }
     guard case .result = answer.body.outcome else { throw .contradictory("proof of a refusal") }
     guard answer.statement.sequence == certification.certificate.sequence else {
@@ -35,7 +35,7 @@ extension Verifier {
     if let error = updated.validationError(of: certification.certificate) {
       throw .badCertificate(error)
     }
-    return try updated.markVerified(answer, signed: answer.signed)
+    return try updated.verifySignature(of: answer, signed: answer.signed)
   }
 
   /// A copy of this verifier that has verified and learned these epoch changes. Changes that it

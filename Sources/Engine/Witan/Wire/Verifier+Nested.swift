@@ -41,7 +41,8 @@ extension Verifier {
   }
 
   func check(_ proposal: Sealed<Block>, seat: Seat, members: Membership) throws(MessageError) {
-    try check(proposal.signed, of: proposal.body.header, seat: seat, members: members)
+    try checkLeaderAndHeader(
+      proposal.signed, of: proposal.body.header, seat: seat, members: members)
     try checkContent(proposal.body.requests, under: parameters(of: members))
   }
 
@@ -49,14 +50,15 @@ extension Verifier {
   /// `completing(_:with:)` checks the limits for the whole block once they have arrived.
   func check(_ proposal: Sealed<CompactBlock>, seat: Seat, members: Membership) throws(MessageError)
   {
-    try check(proposal.signed, of: proposal.body.header, seat: seat, members: members)
+    try checkLeaderAndHeader(
+      proposal.signed, of: proposal.body.header, seat: seat, members: members)
     guard proposal.body.digests.count <= parameters(of: members).blockRequestLimit else {
       throw .overLimit("requests of a block")
     }
     try checkContent(proposal.body.included, under: parameters(of: members))
   }
 
-  private func check(
+  private func checkLeaderAndHeader(
     _ proposal: SignedStatement, of header: BlockHeader, seat: Seat, members: Membership
   ) throws(MessageError) {
     let statement = proposal.statement
@@ -91,7 +93,7 @@ extension Verifier {
   func check(_ manifest: Sealed<Manifest>) throws(MessageError) -> Seat {
     let epoch = manifest.statement.epoch
     let isSenderKnown = members(of: epoch) != nil
-    if isSenderKnown { _ = try seat(of: manifest.signed) }
+    if isSenderKnown { _ = try verifySigner(of: manifest.signed) }
     let updated: Verifier
     do throws(CertificateError) {
       updated = try successor(by: manifest.body.lineage)
@@ -102,9 +104,9 @@ extension Verifier {
     // be a member of any epoch in this part. Accept the part even then, with seat 0 as a
     // placeholder: each change is proved by its own certificate.
     if manifest.body.certificate == nil, !isSenderKnown, updated.latestEpoch > latestEpoch {
-      return (try? updated.seat(of: manifest.signed).1) ?? Seat(0)
+      return (try? updated.verifySigner(of: manifest.signed).1) ?? Seat(0)
     }
-    let seat = try updated.seat(of: manifest.signed).1
+    let seat = try updated.verifySigner(of: manifest.signed).1
     if let certificate = manifest.body.certificate,
       let error = updated.validationError(of: certificate)
     {

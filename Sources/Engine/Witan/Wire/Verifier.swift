@@ -166,11 +166,12 @@ public struct Verifier: Sendable {
       try check(feed)
       return Verified(checked: message, seat: nil, by: Authority())
     }
-    if signed.statement.epoch < latestEpoch, message.asksForHelp, let seat = latestSeat(of: signed)
+    if signed.statement.epoch < latestEpoch, message.asksForHelp,
+      let seat = verifiedLatestSeat(of: signed)
     {
       return Verified(checked: message, seat: seat, by: Authority())
     }
-    let (members, seat) = try seat(of: signed)
+    let (members, seat) = try verifySigner(of: signed)
     try checkContent(of: message, seat: seat, members: members)
     return Verified(checked: message, seat: seat, by: Authority())
   }
@@ -180,20 +181,20 @@ public struct Verifier: Sendable {
     _ vote: SignedStatement, as kind: StatementKind, in message: Message
   ) throws(MessageError) -> Verified<Message> {
     guard vote.statement.kind == kind else { throw .contradictory("the kind of the statement") }
-    return Verified(checked: message, seat: try seat(of: vote).1, by: Authority())
+    return Verified(checked: message, seat: try verifySigner(of: vote).1, by: Authority())
   }
 
   /// The signer's seat in the latest known epoch, or nil if it has none there or the signature
   /// isn't valid. This is used for a status or a request for state that names an earlier epoch. New
   /// members, and members that were offline, may name an epoch in which they weren't members or had
   /// another key, or which isn't kept here.
-  private func latestSeat(of signed: SignedStatement) -> Seat? {
-    terms.last.flatMap { seat(of: signed, in: $0.members) }
+  private func verifiedLatestSeat(of signed: SignedStatement) -> Seat? {
+    terms.last.flatMap { verifiedSeat(of: signed, in: $0.members) }
   }
 
   /// The signer's seat (its index) among these members, or nil if it has none or the signature
   /// isn't valid.
-  func seat(of signed: SignedStatement, in members: Membership) -> Seat? {
+  func verifiedSeat(of signed: SignedStatement, in members: Membership) -> Seat? {
     members.seat(of: signed.signer).flatMap { seat in
       signed.statement.isSigned(
         signed.signature, by: members[seat].key, chain: chain, scheme: scheme) ? seat : nil
@@ -202,7 +203,7 @@ public struct Verifier: Sendable {
 
   /// The members of the statement's epoch, and the signer's seat (its index) among them. Throws if
   /// the signature isn't valid, or if the statement is a vote for a sequence outside its epoch.
-  func seat(of signed: SignedStatement) throws(MessageError) -> (Membership, Seat) {
+  func verifySigner(of signed: SignedStatement) throws(MessageError) -> (Membership, Seat) {
     let statement = signed.statement
     guard let members = members(of: statement.epoch) else { throw .unknownEpoch(statement.epoch) }
     guard let seat = members.seat(of: signed.signer) else { throw .notMember(signed.signer) }
@@ -227,10 +228,10 @@ public struct Verifier: Sendable {
 
   /// Marks a value as verified after checking the signature of its statement. The caller must have
   /// checked everything else.
-  func markVerified<Value>(
-    _ value: Value, signed: SignedStatement
+  func verifySignature<Value>(
+    of value: Value, signed: SignedStatement
   ) throws(MessageError) -> Verified<Value> {
-    Verified(checked: value, seat: try seat(of: signed).1, by: Authority())
+    Verified(checked: value, seat: try verifySigner(of: signed).1, by: Authority())
   }
 
   func markVerified(_ reply: Reply, sentFrom seat: Seat) -> Verified<Reply> {

@@ -256,7 +256,7 @@ final class Exchange: @unchecked Sendable {
   ) {
     if listedClients.contains(where: { $0.includes(key) }),
       let binding = connection.channel.binding,
-      TunnelFrame.signedHello(on: binding, chain: context.chain).withUnsafeBytes({
+      TunnelFrame.helloBytesToSign(on: binding, chain: context.chain).withUnsafeBytes({
         SignatureScheme.ed25519.verifies(signature, of: $0, by: key)
       })
     {

@@ -141,7 +141,7 @@ extension Replica {
   /// Renews the subscription. Switches to the next source if no block has arrived since the last
   /// round, and also every `roundsPerSource` rounds, because a faulty source may be just slow
   /// enough to go unnoticed.
-  mutating func rotateSourceAndSubscribe(into effects: inout Effects) {
+  mutating func renewSubscription(into effects: inout Effects) {
     let isStalled = !exchange(&following.hasProgress, with: false)
     let previous = following.source
     if following.subscription != nil,

@@ -20,7 +20,7 @@ extension Replica {
   /// blocks that the view would have to propose, this replica has the block or members with more
   /// than f voting power are locked on it. The view-changes of correct members eventually qualify,
   /// because correct members keep and serve the blocks that they are locked on.
-  private mutating func usableViewChanges(into effects: inout Effects) -> [ViewChange] {
+  private mutating func pickViewChangesAndFetchBlocks(into effects: inout Effects) -> [ViewChange] {
     // Leave out view-changes whose checkpoint this replica can't verify (see
     // `Verifier.restsOnUnknownEpochStart`), because backups might refuse a new-view that names
     // them. A correct sender learns a later checkpoint from this replica's own view-change, and
@@ -56,7 +56,7 @@ extension Replica {
   /// Stores a block that this leader has requested in order to open its view. Returns false if the
   /// block wasn't requested. Each member's view-change can cause one request for each sequence,
   /// which is why a slot may hold about one block for each member.
-  mutating func storeBlockForNewView(_ block: Block, into effects: inout Effects) -> Bool {
+  mutating func resumeOpeningView(with block: Block, into effects: inout Effects) -> Bool {
     guard phase == .changingView, isLeader, lacksBlock(block.header),
       viewChanges.requestedBlocks.remove(block.digest) != nil
     else { return false }
@@ -69,12 +69,12 @@ extension Replica {
           viewChanges.requestedBlocks.contains($0.digest)
         }
     }
-    if isWhole { checkForViewChangeQuorum(into: &effects) }
+    if isWhole { advanceViewChange(into: &effects) }
     return true
   }
 
   mutating func sendNewViewIfReady(into effects: inout Effects) {
-    let gathered = usableViewChanges(into: &effects)
+    let gathered = pickViewChangesAndFetchBlocks(into: &effects)
     guard quorum.isReached(by: power(of: gathered)) else { return }
     let selection = Selection(of: gathered, chain: chain)
     let proposals = selection.headers.map { header in
@@ -115,7 +115,7 @@ extension Replica {
     var opening = Opening(newView)
     for viewChange in viewChanges.viewChanges(for: statement.view) { _ = opening.add(viewChange) }
     if let opened = opening.whole { return enterViewIfValid(opened, into: &effects) }
-    waitFor(view: statement.view, into: &effects)
+    skipAhead(toView: statement.view, into: &effects)
     viewChanges.awaited = opening
     // Start the view-change timer unless it is running. The signed statements in the new-view prove
     // that a quorum has left the earlier views, even if none of the view-changes has arrived here.
@@ -143,7 +143,7 @@ extension Replica {
     _ opened: OpenedView, into effects: inout Effects
   ) -> MessageError? {
     if let error = verifier.validationError(of: opened.newView, restingOn: opened.viewChanges) {
-      waitFor(view: opened.newView.statement.view, into: &effects)
+      skipAhead(toView: opened.newView.statement.view, into: &effects)
       leaveViewOfFaultyLeader(.broke(error), into: &effects)
       return error
     }

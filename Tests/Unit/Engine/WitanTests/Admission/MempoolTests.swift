@@ -134,7 +134,8 @@ struct MempoolTests {
       mempool.markAdmitted(request.digest, at: 20)
     }
     func overdue(at now: Micros) -> Mempool.OverdueRequests {
-      mempool.findOverdue(at: now, after: 100, again: 1_000, among: 4) { $0 == requests[3] }.overdue
+      mempool.sweepOverdue(at: now, after: 100, again: 1_000, among: 4) { $0 == requests[3] }
+        .overdue
     }
     var early = overdue(at: 119)
     #expect(early.requests.isEmpty && !early.isOverdue)
@@ -158,13 +159,14 @@ struct MempoolTests {
       _ = mempool.add(request, at: 0)
       mempool.markAdmitted(request.digest, at: 0)
     }
-    let (overdue, void) = mempool.findOverdue(at: 9, after: 1, again: 1, among: 4) { _ in false }
+    let (overdue, void) = mempool.sweepOverdue(at: 9, after: 1, again: 1, among: 4) { _ in false }
     #expect(overdue.requests.count == 64 && void.isEmpty)
     // The leader works through a long backlog, and then stops.
     _ = mempool.recordProposed(
       (0..<200).map { request($0, of: $0).digest }, pace: ExecutionPace(), at: .seconds(2))
     let counts = [true, true, false].map { hasProgress in
-      mempool.findOverdue(at: .seconds(2), after: 1, again: 1, among: 4, hasProgress: hasProgress) {
+      mempool.sweepOverdue(at: .seconds(2), after: 1, again: 1, among: 4, hasProgress: hasProgress)
+      {
         _ in false
       }
       .overdue.requests.count

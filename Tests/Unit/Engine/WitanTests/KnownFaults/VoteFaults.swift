@@ -176,7 +176,7 @@ struct VoteFaults {
     #expect(cluster[3].executed == 1)
   }
 
-  // Red if `checkAgainstParent` isn't called when a predecessor is decided elsewhere.
+  // Red if `linkOrRejectProposal` isn't called when a predecessor is decided elsewhere.
   @Test("F9: a waiting proposal is accepted once its predecessor is decided")
   func f9AWaitingProposalIsTakenUp() throws {
     var cluster = try ManualCluster()

@@ -49,7 +49,7 @@ private struct GovernanceTests {
     for key in keys {
       governance.recordReady(Self.key(key), for: governance.readinessDigest ?? .zero)
     }
-    governance.endEpochIfDue(at: 64)
+    governance.advancePendingChange(at: 64)
     return governance.members.members.map(\.power)
   }
 
@@ -73,7 +73,7 @@ private struct GovernanceTests {
       let named = (0..<3).map(Self.member).map {
         Member(id: $0.id, key: $0.key, power: VotingPower(stake))
       }
-      try governance.setPendingMembers(named, at: 1)
+      try governance.considerChosenMembers(named, at: 1)
     }
     try choose()
     #expect(approve(.upgrade(toRevision: 2)) == .adopted)
@@ -84,7 +84,7 @@ private struct GovernanceTests {
         governance.recordReady(Self.key(key), for: report)
       }
       try choose()
-      governance.endEpochIfDue(at: governance.plannedEnd)
+      governance.advancePendingChange(at: governance.plannedEnd)
       #expect(governance.members.count == 3)
     }
     #expect(governance.parameters.revision == 2)
@@ -138,7 +138,7 @@ private struct GovernanceTests {
     var cluster = try ManualCluster { $0.requestByteLimit = Governance.leastByteLimit }
     let large = cluster.request(1, .put(key: [1], value: Array(repeating: 0, count: 5_000)))
     cluster.fill(0, with: [large, cluster.request(1, by: 1)])
-    cluster.nodes[0].host.engine.offerAllRequestsAgain()
+    cluster.nodes[0].host.engine.rebuildMempool()
     #expect(cluster.nodes[0].host.waitingRequests == 1)
   }
 
@@ -208,10 +208,10 @@ private struct GovernanceTests {
 
   @Test mutating func `the application can't give a follower's ID to another key`() throws {
     _ = approve(.addFollower(4, key: Self.key(9)))
-    try governance.setPendingMembers((0..<6).map(Self.member), at: 1)
+    try governance.considerChosenMembers((0..<6).map(Self.member), at: 1)
     #expect(governance.awaited.map(\.id) == [4] && governance.plannedEnd == 0)
     _ = approve(.remove(4))
-    try governance.setPendingMembers((0..<6).map(Self.member), at: 2)
+    try governance.considerChosenMembers((0..<6).map(Self.member), at: 2)
     #expect(governance.nextMembers.count == 6 && governance.plannedEnd > 0)
   }
 }

@@ -48,7 +48,7 @@ struct BookkeepingTests {
       for tag in UInt64(0)..<40 {
         _ = queue.nextRequest(byteLimit: draw.integer(in: 400...1_000), at: .seconds(tag))
         switch draw.integer(in: 0...6) {
-        case 0: _ = queue.requeueUnsentCalls()
+        case 0: _ = queue.requeueIfShared()
         case 1 where !open.isEmpty:
           _ = queue.cancel(open.remove(at: draw.integer(in: 0...open.count - 1)))
         case 2:

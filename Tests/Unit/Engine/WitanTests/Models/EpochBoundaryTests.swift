@@ -54,7 +54,7 @@ struct EpochBoundaryTests {
     let request = cluster.request(1)
     for address in UInt64(1)...3 { try cluster.submit(request, to: [1], over: address) }
     let senders = cluster.nodes[1].host.engine.mempool.senders(of: request.digest)
-    cluster.nodes[1].host.engine.offerAllRequestsAgain()
+    cluster.nodes[1].host.engine.rebuildMempool()
     #expect(senders.count == 3)
     #expect(cluster.nodes[1].host.engine.mempool.senders(of: request.digest) == senders)
   }

@@ -25,7 +25,7 @@ struct ClientTimeouts: AdaptivePart {
     }
     _ = send(isProbe: isProbe)
     now = now + span
-    pacing.recordAnswered(isProbe: isProbe, at: now)
+    pacing.recordResponseTime(isProbe: isProbe, at: now)
   }
 
   mutating func disturb(_ draw: inout Draw) {
@@ -64,7 +64,7 @@ struct BusyBackoff: AdaptivePart {
   mutating func disturb(_ draw: inout Draw) {
     let request = network.request(number)
     _ = deliveries.recordBroadcast(request, areRepliesDue: false, at: now)
-    deliveries.recordBusy(request.digest, at: ReplicaID(draw.integer(in: 0...3)), now)
+    deliveries.recordBusy(request.digest, from: ReplicaID(draw.integer(in: 0...3)), at: now)
     now = now + draw.span()
     _ = deliveries.takeRetries(at: now)
   }
@@ -81,7 +81,7 @@ struct BusyBackoff: AdaptivePart {
     guard skipped.isEmpty, !copy.wasRepeated else {
       return "it remembers that \(skipped) were busy"
     }
-    copy.recordBusy(request.digest, at: 0, now)
+    copy.recordBusy(request.digest, from: 0, at: now)
     return copy.retry ?? now <= now + AdmissionLimits.firstBackoff ? nil : "its pause stays long"
   }
 }

@@ -172,7 +172,7 @@ struct MempoolOverload: AdaptivePart {
       return "it refuses \(refused)"
     }
     let span = Micros.milliseconds(50)
-    let (overdue, _) = copy.mempool.findOverdue(
+    let (overdue, _) = copy.mempool.sweepOverdue(
       at: now + span, after: span, again: span, among: 4, hasProgress: true
     ) { _ in false }
     return overdue.requests.count == Self.senders.count ? nil : "it still waits for a backlog"
@@ -239,8 +239,8 @@ struct TransferTimeouts: AdaptivePart {
 
   private mutating func answer(_ query: StateQuery, from peer: ReplicaID) -> Bool {
     let pages = query.pages.compactMap { Self.pagesByDigest[$0] }
-    return transfer.matchWithQuery(
-      StateChunk(query: query.statementDigest, pages: pages), from: peer, at: now) == true
+    return transfer.settleQuery(
+      with: StateChunk(query: query.statementDigest, pages: pages), from: peer, at: now) == true
   }
 
   /// Returns the number of chunks that have arrived.

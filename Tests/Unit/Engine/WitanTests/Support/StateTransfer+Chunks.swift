@@ -25,8 +25,8 @@ extension StateTransfer {
   @discardableResult
   mutating func answer(_ query: StateQuery, from peer: ReplicaID, at now: Micros) -> Bool {
     let pages = query.pages.compactMap { Self.pagesByDigest[$0] }
-    return matchWithQuery(
-      StateChunk(query: query.statementDigest, pages: pages), from: peer, at: now)
+    return settleQuery(
+      with: StateChunk(query: query.statementDigest, pages: pages), from: peer, at: now)
       == true
   }
 }
