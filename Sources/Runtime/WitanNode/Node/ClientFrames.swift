@@ -54,7 +54,7 @@ struct ClientFrames {
   /// Returns false if the frame is for the host.
   mutating func onFrame(_ frame: [UInt8], from source: FrameSource) -> Bool {
     if case .client(let connection) = source, Call.isQuestion(frame) {
-      answer(frame, over: connection)
+      answerQuestion(frame, over: connection, at: SystemClock.uptime)
       return true
     }
     guard TunnelFrame.handles(frame) else { return false }
@@ -112,7 +112,7 @@ struct ClientFrames {
         let bytes = frame.encoded
         outgoing += members.map { OutgoingFrame(bytes, to: .replica($0), isBulk: true) }
       case .serve(let frame, let connection) where Call.isQuestion(frame):
-        answer(frame, over: connection)
+        answerQuestion(frame, over: connection, at: SystemClock.uptime)
       case .serve(let frame, let connection):
         host.handle(.frame(frame, from: .client(connection)), at: SystemClock.now)
         hasServed = true
@@ -132,8 +132,8 @@ struct ClientFrames {
 
   mutating func takeOutgoing() -> [OutgoingFrame] { exchange(&outgoing, with: []) }
 
-  private mutating func answer(_ frame: [UInt8], over connection: UInt64) {
-    let now = SystemClock.uptime
+  /// Drops the question if its lane, or all clients together, have used up their allowance.
+  mutating func answerQuestion(_ frame: [UInt8], over connection: UInt64, at now: Micros) {
     let isForwarded = Tunnel.owner(of: connection) != nil
     guard
       !isForwarded
