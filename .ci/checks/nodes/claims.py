@@ -4,7 +4,8 @@
 usage: claims.py WITAN LIBRARY,LIBRARY [PART…]
 
 Each LIBRARY is the libz3.so of a version other than the installed one. The parts are stall, strangers, rate, mixed and
-registry; each has a new network. SCALE=0.1 shrinks the sizes, and PORT is the first of eight ports. Needs libsodium.
+registry; each has a new network. SCALE=0.1 shrinks the sizes, and PORT is the first of eight ports. Needs libsodium, and
+an idle machine, because solvers run with a low priority.
 """
 import contextlib, ctypes, ctypes.util, itertools, json, os, re, select, socket, ssl, statistics, struct, subprocess
 import sys, tempfile, threading, time, urllib.request
@@ -282,7 +283,9 @@ def mixed(network):
             user.send(user.signed([claim.prove]))
         except ValueError as error:
             print(f"  {provers} provers, after {time.monotonic() - start:.1f} s: {error}")
-            return provers < QUORUM and "declined a request" in str(error) and time.monotonic() - start < 20
+            # A node that has proved the claim waits two time limits for the others, whose solvers may be busy.
+            patience = 20 + (2 * 21 if provers else 0)
+            return provers < QUORUM and "declined a request" in str(error) and time.monotonic() - start < patience
         return provers >= QUORUM and wait_for("a settlement", lambda: (rpc(0, "ledger_getClaim", digest="0x" + claim.digest.hex()) or {}).get("settlement"))
     libraries, before, cases = [*SOLVERS, "", ""], stakes(), []
     for node, library in enumerate(SOLVERS):
