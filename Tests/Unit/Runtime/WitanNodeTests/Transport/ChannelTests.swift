@@ -64,6 +64,18 @@ struct ChannelTests {
     }
   }
 
+  @Test func `frames that arrive together with the end are delivered first`() throws {
+    var draw = Draw(seed: 1)
+    var pair = try Pair()
+    try pair.exchange(&draw)
+    _ = pair.client.send([1, 2])
+    var bytes = Pair.output(of: pair.client)
+    pair.client.close()
+    bytes += Pair.output(of: pair.client)
+    #expect(try bytes.withUnsafeBytes { try pair.server.receive($0) } == [[1, 2]])
+    #expect(throws: ConnectionError.self) { try [UInt8(0)].withUnsafeBytes(pair.server.receive) }
+  }
+
   @Test func `frames that a member has no use for are skipped, and take no memory`() throws {
     var draw = Draw(seed: 2)
     var pair = try Pair()
