@@ -25,7 +25,8 @@ import WitanText
 
   private func folder(_ index: Int) -> String { "\(network.folder)/history-\(index)" }
 
-  /// A quorum answers without the slowest node, so this waits until that one has the blocks too.
+  /// A quorum answers without the slowest node. That one would then fetch a state, and leave a gap in
+  /// its history, or have no file at all. So this waits for it, before and after `body`.
   private func run(
     besides offline: Set<ReplicaID> = [],
     _ body: (ApplicationClient<Guestbook>, [Node<Guestbook>]) async throws -> Void
@@ -34,11 +35,14 @@ import WitanText
     try await network.run(
       besides: offline, adjusting: { $0.historyFolder = folder(exchange(&index, with: index + 1)) }
     ) { _, nodes in
+      let online = Set(network.addresses.keys).subtracting(offline).map { nodes[Int($0.rawValue)] }
+      while online.contains(where: { $0.status.connected.count < online.count - 1 }) {
+        try await Task.sleep(for: .milliseconds(20))
+      }
       try await body(
         ApplicationClient(
           genesis: network.genesis, peers: network.addresses, key: key, timeout: .minutes(10)),
         nodes)
-      let online = Set(network.addresses.keys).subtracting(offline).map { nodes[Int($0.rawValue)] }
       let last = online.map(\.status.executed).max() ?? 0
       while online.contains(where: { $0.status.executed < last }) {
         try await Task.sleep(for: .milliseconds(20))

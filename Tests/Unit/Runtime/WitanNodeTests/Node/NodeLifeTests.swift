@@ -1,9 +1,9 @@
 import Foundation
 import Synchronization
 import Testing
-import Witan
 import WitanText
 
+@testable import Witan
 @testable import WitanClient
 @testable import WitanNode
 @testable import WitanSystem
@@ -66,7 +66,10 @@ private struct Visitor: NodeAgent {
     let network = try NodeFixture(4, parameters: parameters)
     let suspicions = Mutex(0)
     let log: LogFunction = { _, text in
-      if text.contains("because of r0") { suspicions.withLock { $0 += 1 } }
+      // A member may hear the others' view-changes before that of r0, and join them.
+      if text.contains("because of r0"), !text.hasSuffix("\(Suspicion.joined)") {
+        suspicions.withLock { $0 += 1 }
+      }
     }
     try await network.run(besides: [0], adjusting: { $0.log = log }) { client, nodes in
       try await run([nodes[0]]) {
@@ -237,6 +240,31 @@ private struct Visitor: NodeAgent {
     unlink(folder.file("journal"))
     mkfifo(folder.file("journal"), 0o600)
     #expect(try folder.readAuditRecords { _ in }.map(\.problem) == ["it isn't a plain file"])
+  }
+
+  @Test func `a local read releases its state, and a stopped node answers no inspection`()
+    async throws
+  {
+    let network = try NodeFixture(1)
+    var stopped: Node<Guestbook>?
+    try await network.run { client, nodes in
+      let block = try await client.submit([1]).block
+      for _ in 0..<8 { _ = try await nodes[0].read(after: block) { try $0[Guestbook.text] } }
+      try await until { try await nodes[0].withHost { $0.engine.queries.retained.isEmpty } }
+      stopped = nodes[0]
+    }
+    await #expect(throws: (any Error).self) { try await stopped?.withHost { _ in } }
+  }
+
+  @Test func `a node that restarts without peers finds them in its folder`() async throws {
+    let network = try NodeFixture(2)
+    try await network.run { client, _ in
+      try await client.submit([1])
+      try await until { FileManager.default.fileExists(atPath: "\(network.folder)/r0/addresses") }
+    }
+    try await network.run(adjusting: { $0.peers = [:] }) { client, _ in
+      try await client.submit([2])
+    }
   }
 
   @Test func `a node says so if its address is taken`() async throws {
