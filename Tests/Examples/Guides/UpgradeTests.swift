@@ -251,6 +251,9 @@ private struct UpgradeTests {
     #expect(try history.rehearse().isSame)
     try await attack(Shop(), .beginning(with: history.state()))
     #expect(try history.rehearse().comparedTransactions == 3)
+    var incomplete = history
+    incomplete.lastBlock = 1_000
+    #expect(throws: HistoryError.self) { try incomplete.rehearse() }
   }
 
   @Test func `a revision that loses a setting is refused, with the line to add`() {

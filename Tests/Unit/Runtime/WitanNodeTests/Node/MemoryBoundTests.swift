@@ -28,6 +28,16 @@ struct MemoryBoundTests {
     }
   }
 
+  @Test func `each follower adds what the guide says`() throws {
+    let configuration = try NodeFixture(1).configuration(of: 0)
+    let bytes = [0, 1].map {
+      configuration.memoryBound(members: 4, followers: $0, parameters: Parameters()).bytes
+    }
+    let sentence =
+      "each follower that the node feeds adds \(((bytes[1] - bytes[0] - 1) >> 20) + 1) MiB"
+    #expect(try String(contentsOf: Self.guide, encoding: .utf8).contains(sentence))
+  }
+
   @Test func `the bound follows the members and the parameters`() throws {
     let usual = try bound().bytes
     #expect((try bound(members: 5).bytes - usual) >> 20 == 25)

@@ -171,6 +171,20 @@ private enum Damage: CaseIterable { case leaf, longValue, systemRoot, list, miss
     }
   }
 
+  @Test func `a survey measures the same state as a scrub`() async throws {
+    let network = try await IdleNetwork(1)
+    let folder = network.folders[0]
+    let summary = try #require(Journal.Recovery(folder.readSource().records).foundation?.summary)
+    _ = try folder.open()
+    defer { folder.close() }
+    let outcomes = [true, false].map { isScrub in
+      var pass = ScrubPass(folder, published: PublishedState(), log: { _, _ in }) { _ in true }
+      return pass.run(from: summary.roots, readingLeaves: isScrub)
+    }
+    let bytes = if case .whole(let bytes) = outcomes[0] { bytes } else { 0 }
+    #expect(bytes > 200 * 300 && outcomes[1] == outcomes[0])
+  }
+
   @Test func `the memory bound counts the index from the start`() async throws {
     let network = try await IdleNetwork(1)
     try await network.run { nodes in

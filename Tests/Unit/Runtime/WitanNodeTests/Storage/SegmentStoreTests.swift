@@ -84,6 +84,8 @@ struct SegmentStoreTests {
       for _ in 0..<8 { try history.store.write([], deleting: []) }
       let live = history.needed.reduce(0) { $0 + Self.pages[$1].bytes.count + 16 }
       #expect(history.system.files.values.joined().count <= 2 * live + 1_000)
+      try expectEqual(
+        history.store.usage.memoryBytes, history.needed.count * SegmentIndex.bytesPerPage)
     }
   }
 

@@ -18,8 +18,9 @@ struct GuestLimitsTests {
       guests.endHandshake(number)
     }
     #expect(allowed == 1_024 && displaced.count == allowed + 1 - GuestLimits.handshakes)
-    let isAllowed = guests.allowsHandshake(from: 0, at: 0)
-    #expect(isAllowed && !displaced.contains(0))
+    // The second time, the address is known already.
+    let attempts = (0..<2).map { _ in guests.allowsHandshake(from: 0, at: 0) }
+    #expect(attempts == [true, true] && !displaced.contains(0))
   }
 
   @Test(
