@@ -6,7 +6,8 @@ extension JSON {
     public let expected: String
   }
 
-  /// Parses a JSON text. Numbers without a point or an exponent become integers.
+  /// Parses a JSON text. Numbers without a point or an exponent become integers. An object may have
+  /// each name only once, because parsers disagree about which of two values counts.
   public init(parsing text: some StringProtocol) throws(SyntaxError) {
     var reader = JSONReader(Array(text.utf8), isLocating: false)
     self = try reader.whole()
@@ -138,11 +139,17 @@ private struct JSONReader {
 
   private mutating func object(_ depth: Int) throws(JSON.SyntaxError) -> JSON {
     var members: [JSON.Member] = []
+    var names: Set<String> = []
     skipSpaces()
     if take("}") { return .object([]) }
     repeat {
       skipSpaces()
+      let start = position
       let key = try text()
+      guard names.insert(key).inserted else {
+        position = start
+        throw expected("a name other than the repeated \(key.quotedIfNeeded)")
+      }
       skipSpaces()
       guard take(":") else { throw expected("a colon") }
       members.append(JSON.Member(key: key, value: try member(key, depth: depth + 1)))

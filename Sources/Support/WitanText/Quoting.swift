@@ -2,7 +2,14 @@ extension String {
   /// The text for a message: shortened, and quoted and escaped unless it is plain, so that no input
   /// can control the terminal.
   package var quotedIfNeeded: String {
-    count > Self.mostShown ? "\(prefix(Self.mostShown))…".quotedUnlessPlain : quotedUnlessPlain
+    shortened(to: Self.mostShown).quotedUnlessPlain
+  }
+
+  /// The beginning of the text, with an ellipsis if more follows. It counts scalars, because a
+  /// single character can have any size.
+  package func shortened(to count: Int) -> String {
+    let scalars = unicodeScalars.prefix(count)
+    return scalars.endIndex == endIndex ? self : "\(String(scalars))…"
   }
 
   /// A path for a message. A long path is shortened at its beginning.

@@ -120,7 +120,13 @@ package struct JSONRPC: Sendable {
   }
 
   private static func call(_ asked: JSON) throws(RPCError) -> Call {
-    guard case .object = asked else { throw .invalid("a call is an object") }
+    guard case .object(let members) = asked else { throw .invalid("a call is an object") }
+    // A misplaced parameter must not be ignored. Without its ticket, a command could run twice.
+    let known = ["jsonrpc", "method", "params", "id"]
+    if let name = members.first(where: { !known.contains($0.key) })?.key {
+      throw .invalid(
+        "a call has no member \(name.quotedIfNeeded); parameters belong into \"params\"")
+    }
     guard asked["jsonrpc"] == "2.0" else { throw .invalid("\"jsonrpc\" must be \"2.0\"") }
     guard let method = asked["method"]?.string else { throw .invalid("\"method\" must be a text") }
     switch asked["params"] {

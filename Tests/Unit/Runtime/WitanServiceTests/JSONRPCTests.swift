@@ -74,6 +74,11 @@ struct Exchange: Sendable, CustomTestStringConvertible {
     Exchange(#""sum""#, invalid),
     Exchange("", unreadable),
     Exchange(#"{"jsonrpc":"2.0","method":"sum","id":01}"#, unreadable),
+    // A proxy may read the other of two members, and a misplaced parameter would have no effect.
+    Exchange(#"{"jsonrpc":"2.0","method":"sum","method":"subtract","id":1}"#, unreadable),
+    Exchange(#"{"jsonrpc":"2.0","method":"sum","params":[{"a":1,"\u0061":2}],"id":1}"#, unreadable),
+    Exchange(#"{"jsonrpc":"2.0","method":"sum","params":[],"ticket":"a-1","id":1}"#, invalid),
+    Exchange(#"{"method":"sum","params":[],"ticket":"a-1"}"#, invalid),
     // The short form.
     Exchange(#"{"method": "sum", "params": [1, 2]}"#, "3"),
     Exchange(
