@@ -59,6 +59,7 @@ extension ApplicationClient {
   /// The states of the replicas that answer within this time. They aren't verified.
   package func statuses(within time: Micros) async -> [ReplicaID: JSON] {
     await results(of: NodeQuestion(method: "status", argument: []), within: time)
+      .mapValues(\.withShortTexts)
   }
 
   private func results(of question: NodeQuestion, within time: Micros) async -> [ReplicaID: JSON] {
@@ -68,6 +69,21 @@ extension ApplicationClient {
         driver.catchUp()
         link.ask(question, within: time) { continuation.resume(returning: $0) }
       }
+    }
+  }
+}
+
+extension JSON {
+  /// A faulty member's status may have texts of many mebibytes, which commands would print.
+  fileprivate var withShortTexts: JSON {
+    let limit = 1_000
+    return switch self {
+    case .string(let text): .string(text.shortened(to: limit))
+    case .array(let values): .array(values.map(\.withShortTexts))
+    case .object(let members):
+      .object(
+        members.map { .init(key: $0.key.shortened(to: limit), value: $0.value.withShortTexts) })
+    default: self
     }
   }
 }

@@ -43,8 +43,9 @@ public struct EventCatalogue: Sendable {
 
   /// The kind of this name, in any case.
   package func kind(named text: String) throws(WitanError) -> EventKind {
-    guard let kind = kinds.first(where: { self[$0].name == text.uppercased() }) else {
-      let guess = Suggestion.nearest(to: String(text.prefix(64)), among: names)
+    let name = text.uppercased()
+    guard let kind = kinds.first(where: { self[$0].name == name }) else {
+      let guess = Suggestion.nearest(to: text, among: names)
       throw WitanError("isn't a kind of event", remedy: "did you mean \(guess ?? "EXECUTED")?")
     }
     return kind

@@ -159,7 +159,7 @@ extension NodeService {
         do throws(WitanError) {
           return try EventCatalogue.replicas.kind(named: name.string ?? "")
         } catch {
-          throw RPCError.parameters("\((name.string ?? "").quoted) \(error)")
+          throw RPCError.parameters("\((name.string ?? "").shortened(to: 64).quoted) \(error)")
         }
       }
       let wanted = kinds.isEmpty ? EventKinds.all : EventKinds(kinds)

@@ -37,7 +37,8 @@ public struct RPCClient: Sendable, CustomStringConvertible {
     let answer = try? JSON(parsing: text)
     if let result = answer?["result"] { return result }
     guard let error = answer?["error"], case .integer(let code)? = error["code"] else {
-      throw failure("it answered \(String(text.prefix { !$0.isNewline }).quoted)")
+      let line = text.shortened(to: 200).prefix { !$0.isNewline }
+      throw failure("it answered \(String(line).quoted)")
     }
     throw RPCError(
       code: Int(code), message: error["message"]?.string ?? "",

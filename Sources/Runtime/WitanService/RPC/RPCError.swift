@@ -33,7 +33,7 @@ public struct RPCError: Error, Hashable, Sendable, CustomStringConvertible {
     let known = names.joined(separator: ", ")
     return RPCError(
       code: -32_601, message: "Method not found",
-      detail: "there is no method \(JSON.string(String(method.prefix(64))).text), but \(known)")
+      detail: "there is no method \(JSON.string(method.shortened(to: 64)).text), but \(known)")
   }
 
   public static func parameters(_ detail: String) -> RPCError {

@@ -14,12 +14,13 @@ public struct Address: Hashable, Sendable, CustomStringConvertible {
 
   /// Throws if the text isn't an address.
   public init(_ text: String) throws(WitanError) {
-    let colon = text.lastIndex(of: ":")
+    // Checked first, because a search from the end can take quadratic time in other texts.
+    let isASCII = text.utf8.allSatisfy { $0 > 0x20 && $0 < 0x7F }
+    let colon = isASCII ? text.lastIndex(of: ":") : nil
     let port = colon.flatMap { UInt16(text[text.index(after: $0)...]) }
     var host = colon.map { String(text[..<$0]) } ?? ""
     if host.hasPrefix("["), host.hasSuffix("]") { host = String(host.dropFirst().dropLast()) }
-    let isHost = !host.isEmpty && host.utf8.allSatisfy { $0 > 0x20 && $0 < 0x7F }
-    guard let port, isHost, !host.contains(":") || text.hasPrefix("[") else {
+    guard let port, !host.isEmpty, !host.contains(":") || text.hasPrefix("[") else {
       throw WitanError(
         "\(text.quoted) is not an address", remedy: "give a host and a port, like 127.0.0.1:7000")
     }

@@ -5,10 +5,20 @@ import WitanText
 package enum TextFile {
   /// Reads UTF-8 text of at most `limit` bytes.
   package static func read(_ path: String, limit: Int) throws -> String {
-    if let text = String(validating: try readBytes(path, limit: limit), as: UTF8.self) {
-      return text
+    try text(readBytes(path, limit: limit), of: path)
+  }
+
+  /// The content of a file as text. Throws unless it is UTF-8 that is safe to compare.
+  package static func text(_ bytes: [UInt8], of path: String) throws -> String {
+    guard let text = String(validating: bytes, as: UTF8.self) else {
+      throw WitanError("it isn't UTF-8 text", remedy: "give a text file", in: path)
     }
-    throw WitanError("it isn't UTF-8 text", remedy: "give a text file", in: path)
+    guard !text.hasTooManyMarks else {
+      throw WitanError(
+        "it has more than \(String.markLimit) successive combining marks", remedy: "remove them",
+        in: path)
+    }
+    return text
   }
 
   package static func readBytes(_ path: String, limit: Int) throws -> [UInt8] {

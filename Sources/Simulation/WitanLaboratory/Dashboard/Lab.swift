@@ -101,7 +101,7 @@ package final class Lab: Sendable {
   }
 
   private func convert(_ csv: [UInt8], named title: String, to file: String) throws {
-    let rows = String(decoding: csv, as: UTF8.self).split { $0 == "\n" || $0 == "\r\n" }
+    let rows = try TextFile.text(csv, of: title).split { $0 == "\n" || $0 == "\r\n" }
     let events = EventLines(.csv, of: laboratory.study.events).events(inRows: rows.dropFirst())
       .compactMap(\.self)
     guard !events.isEmpty, events.count == rows.count - 1 else {

@@ -160,7 +160,15 @@ package struct FaultForm: Sendable {
 
 extension Words {
   mutating func nodes() throws(WitanError) -> NodeSet {
-    try value("a list of replicas") { (text) throws(WitanError) in try NodeSet(parsing: text) }
+    let start = self
+    let nodes = try value("a list of replicas") { (text) throws(WitanError) in
+      try NodeSet(parsing: text)
+    }
+    sizeOfLists += nodes.max() ?? 0
+    guard sizeOfLists <= Scenario.listLimit else {
+      throw start.error("the lists of replicas are too long together", remedy: "remove some")
+    }
+    return nodes
   }
 
   fileprivate mutating func link() throws(WitanError) -> (from: NodeSet, to: NodeSet) {

@@ -7,6 +7,7 @@ extension NodeSet {
   /// Parses `0,2,5-7`.
   package init(parsing text: String) throws(WitanError) {
     self.init()
+    var count = 0
     for part in text.split(separator: ",", omittingEmptySubsequences: false) {
       let ends = part.split(separator: "-", omittingEmptySubsequences: false)
       guard let first = ends.first.flatMap({ Int(digits: $0) }),
@@ -18,6 +19,10 @@ extension NodeSet {
       guard last < Self.nodeLimit else {
         throw WitanError(
           "names replica \(last)", remedy: "give numbers below \(Self.nodeLimit)")
+      }
+      count += last - first + 1
+      guard count <= Self.nodeLimit else {
+        throw WitanError("names replicas repeatedly", remedy: "name each one once")
       }
       for node in first...last { insert(node) }
     }

@@ -6,6 +6,8 @@ extension Scenario: CustomStringConvertible {
   package static let textLimit = 1 << 20
   /// The maximum number of faults and adversaries.
   static let statementLimit = 10_000
+  /// The maximum size of all lists of replicas together: a thousand replicas for each statement.
+  static let listLimit = 1_000 * statementLimit
 
   /// The text: settings that differ from the defaults, then adversaries, then faults.
   public var description: String {
@@ -32,6 +34,7 @@ extension Scenario: CustomStringConvertible {
     let settings = Self.settings(in: catalogue)
     var locations = Locations()
     var isStory = true
+    var sizeOfLists = 0
     // Accept all kinds of line ending, including CRLF.
     let lines = text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
     for (index, line) in lines.enumerated() {
@@ -42,7 +45,9 @@ extension Scenario: CustomStringConvertible {
       isStory = false
       var words = Words(line, line: index + 1)
       if words.isAtEnd { continue }
+      words.sizeOfLists = sizeOfLists
       try readStatement(&words, &locations, settings, catalogue)
+      sizeOfLists = words.sizeOfLists
       guard words.isAtEnd else {
         throw words.error(
           "\((words.peek ?? "").quoted) is unexpected", remedy: "end the statement before it")

@@ -12,6 +12,9 @@ struct Words {
   private let words: [Word]
   private var next = 0
   private let end: Int
+  /// The sum of the highest replicas in the lists that were read, also in earlier lines. A list takes
+  /// time and memory in that number, however short its text is.
+  var sizeOfLists = 0
 
   /// The words of a line. `|` and `->` are separate words, and `#` begins a comment.
   init(_ text: Substring, line: Int) {
