@@ -9,7 +9,7 @@ extension JSON {
   public func decode<Value: Decodable>(_ type: Value.Type, named name: String = "the value") throws
     -> Value
   {
-    let decoder = ValueDecoder(self, at: [], in: name)
+    let decoder = ValueDecoder(self, at: .whole(name))
     let value = try decoder.decode(type)
     try decoder.expectAllRead()
     return value
@@ -18,9 +18,25 @@ extension JSON {
 
 /// Decodes one value, and remembers which of its parts were read.
 private final class ValueDecoder: Decoder, SingleValueDecodingContainer {
+  /// The place of a value. The parts of a large value share the path that leads to it.
+  indirect enum Path {
+    case whole(String)
+    case part(String, of: Path)
+
+    private var names: [String] {
+      if case .part(let name, let parent) = self { parent.names + [name] } else { [] }
+    }
+
+    var text: String {
+      if case .whole(let name) = self { name } else { names.joined(separator: ".").quoted }
+    }
+  }
+
   private let json: JSON
-  private let path: [String]
-  private let whole: String
+  private let path: Path
+  /// The members of an object. A dictionary may have a hundred thousand, and looks each one up.
+  private lazy var fields = Dictionary(json.members.map { ($0.key, $0.value) }) { first, _ in first
+  }
   /// By the name of a member, or the number of an element.
   private var parts: [String: ValueDecoder] = [:]
   /// The names that the type knows, and whether it has listed the given ones, as an enumeration
@@ -28,10 +44,9 @@ private final class ValueDecoder: Decoder, SingleValueDecodingContainer {
   private var names: [String] = []
   private var isChoice = false
 
-  init(_ json: JSON, at path: [String], in whole: String) {
+  init(_ json: JSON, at path: Path) {
     self.json = json
     self.path = path
-    self.whole = whole
   }
 
   var codingPath: [any CodingKey] { [] }
@@ -67,13 +82,10 @@ private final class ValueDecoder: Decoder, SingleValueDecodingContainer {
 
   // MARK: Errors
 
-  private var place: String { path.isEmpty ? whole : path.joined(separator: ".").quoted }
+  private var place: String { path.text }
 
   private func mismatch(_ expectation: String) -> WitanError {
-    let text = json.text
-    return WitanError(
-      "\(place) can't be \(text.prefix(80))\(text.count > 80 ? "…" : "")",
-      remedy: "give \(expectation)")
+    WitanError("\(place) can't be \(json.text.shortened(to: 80))", remedy: "give \(expectation)")
   }
 
   private func unexpected(_ name: String) -> WitanError {
@@ -108,10 +120,9 @@ private final class ValueDecoder: Decoder, SingleValueDecodingContainer {
     guard let value else {
       // A misspelt field is the likelier cause.
       throw unknownName
-        ?? WitanError(
-          "\((path + [name]).joined(separator: ".").quoted) is missing", remedy: "add it")
+        ?? WitanError("\(Path.part(name, of: path).text) is missing", remedy: "add it")
     }
-    let part = parts[name] ?? ValueDecoder(value, at: path + [name], in: whole)
+    let part = parts[name] ?? ValueDecoder(value, at: .part(name, of: path))
     parts[name] = part
     return part
   }
@@ -142,10 +153,10 @@ private final class ValueDecoder: Decoder, SingleValueDecodingContainer {
     }
 
     private func part(_ key: Key) throws -> ValueDecoder {
-      try object.part(key.stringValue, object.json[key.stringValue])
+      try object.part(key.stringValue, object.fields[key.stringValue])
     }
 
-    func contains(_ key: Key) -> Bool { object.json.members.contains { $0.key == key.stringValue } }
+    func contains(_ key: Key) -> Bool { object.fields[key.stringValue] != nil }
     /// The default would read a null as an absent field, even if the field's value can be nil itself.
     func decodeIfPresent<Value: Decodable>(_ type: Value.Type, forKey key: Key) throws -> Value? {
       guard contains(key), try !decodeNil(forKey: key) || type is any ExpressibleByNilLiteral.Type
@@ -175,7 +186,7 @@ private final class ValueDecoder: Decoder, SingleValueDecodingContainer {
       try part(key).unkeyedContainer()
     }
 
-    func superDecoder() throws -> any Decoder { try object.part("super", object.json["super"]) }
+    func superDecoder() throws -> any Decoder { try object.part("super", object.fields["super"]) }
     func superDecoder(forKey key: Key) throws -> any Decoder { try part(key) }
   }
 
