@@ -46,11 +46,11 @@ def free_port():
 class Server:
     """A process that serves HTTP. `cleanup` receives the function that ends it."""
 
-    def __init__(self, cleanup, *arguments, **variables):
+    def __init__(self, cleanup, *arguments, program=WITAN, **variables):
         self.port = free_port()
         self.url = f"http://127.0.0.1:{self.port}"
         self.process = subprocess.Popen(
-            [WITAN, *map(str, arguments), "--http", str(self.port)], env=os.environ | variables,
+            [program, *map(str, arguments), "--http", str(self.port)], env=os.environ | variables,
             stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
         cleanup(self.stop)
         self.token = self.process.stdout.readline().split("token=")[1][:32] if arguments[0] == "dashboard" else None

@@ -26,17 +26,6 @@ enum DoorError: Int {
     }
   }
 
-  /// The error in an OpenRPC document.
-  func declaration(hasFailure: Bool) -> JSON {
-    let declaration = failure("").declaration
-    guard self == .refused, hasFailure else { return declaration }
-    let data: Schema = [
-      "refused": .reference("failure"), "index": .count, "block": .count,
-      "receipt": .optional(.encoded),
-    ]
-    return .object(declaration.members + [JSON.Member(key: "x-data-schema", value: data.json)])
-  }
-
   func failure(_ detail: String) -> RPCError {
     RPCError(code: rawValue, message: message, detail: detail)
   }

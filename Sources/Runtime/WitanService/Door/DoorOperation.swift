@@ -17,6 +17,8 @@ package enum DoorOperation: Sendable {
 package struct DoorMethods<App: ReplicatedApplication>: Sendable {
   private typealias Parse = @Sendable (RPCMethod.Arguments) throws -> DoorOperation
 
+  /// The application's JSON Schema, to whose definitions the signatures refer.
+  let schema = JSON(schemaOf: App.self)
   private var methods: [(signature: RPCSignature, parse: Parse)] = []
 
   package init() {
@@ -48,7 +50,7 @@ package struct DoorMethods<App: ReplicatedApplication>: Sendable {
     let arguments = try signature.arguments(call.parameters)
     do { return try parse(arguments) } catch {
       // The error may repeat a name of any length.
-      throw .parameters(String("\(error)".unicodeScalars.prefix(1_000)))
+      throw .parameters("\(error)".shortened(to: 1_000))
     }
   }
 
@@ -56,11 +58,9 @@ package struct DoorMethods<App: ReplicatedApplication>: Sendable {
     _ name: String, _ summary: String, _ parameters: [RPCMethod.Parameter], returns result: Schema,
     errors: [DoorError] = [], _ parse: @escaping Parse
   ) {
-    let common = [RPCError.tooLarge, .unavailable("")].map(\.declaration)
-    let declared = (errors + [.notExecuted, .busy]).map {
-      $0.declaration(hasFailure: App.Failure.self != Never.self)
-    }
-    let remarks: JSON = ["errors": .array(declared + common)]
+    let all =
+      (errors + [.notExecuted, .busy]).map { $0.failure("") } + [.tooLarge, .unavailable("")]
+    let remarks: JSON = ["errors": .list(all, \.declaration)]
     methods.append(
       (RPCSignature(name, summary, parameters, result: result, remarks: remarks), parse))
   }
@@ -124,8 +124,11 @@ package struct DoorMethods<App: ReplicatedApplication>: Sendable {
       "table", .described(["type": "string", "enum": .strings(names)]), "the table's name")
     add(
       "app_read", "The latest value of a row, or null if there is none.",
-      [table, .init("key", .any, default: .null, "the row's key, unless the table is one row")],
-      returns: ["value": .any, "block": .count]
+      [
+        table,
+        .init(
+          "key", anyTable("key"), default: .null, "the row's key, unless the table is one row"),
+      ], returns: ["value": anyTable("value", or: ["type": "null"]), "block": .count]
     ) { arguments in
       let table = try Self.table(arguments)
       let isSingle = table.keyType == Done.self && arguments["key"] == .null
@@ -155,6 +158,16 @@ package struct DoorMethods<App: ReplicatedApplication>: Sendable {
       "A Merkle proof of a page of public rows, which anyone can verify with the genesis.",
       range, returns: ["proof": .encoded]
     ) { .merkleProof(try Self.range($0), count: $0.count("count")) }
+  }
+
+  /// The key or the value of a row of any table.
+  private func anyTable(_ part: String, or others: JSON...) -> Schema {
+    var choices: [JSON] = []
+    let parts = App.settings.tables.compactMap {
+      schema["$defs"]?["row of \($0.name)"]?["properties"]?[part]
+    }
+    for choice in parts + others where !choices.contains(choice) { choices.append(choice) }
+    return .described(["anyOf": .array(choices)])
   }
 
   private static func table(_ arguments: RPCMethod.Arguments) throws -> TableLayout {

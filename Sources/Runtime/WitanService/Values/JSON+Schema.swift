@@ -4,23 +4,22 @@ import WitanText
 extension JSON {
   /// The JSON Schema of an application's commands, derived from their `Codable` type.
   ///
-  /// Its `$defs` also have the `reply`, `failure`, `event`, `query` and `answer`, and a
-  /// `row of NAME` for each table.
+  /// Its `$defs` also have the `reply`, `failure`, `event`, `query` and `answer`, a `row of NAME` for
+  /// each table, and each structure and enumeration in these under the name of its type.
   public init<App: ReplicatedApplication>(schemaOf application: App.Type) {
     self.init(schemaOf: application, isForGateway: false)
   }
 
   /// A gateway takes CBOR, in which a `CodableAsBytes` type is bytes, even if it has its own text.
   package init<App: ReplicatedApplication>(schemaOf _: App.Type, isForGateway: Bool) {
-    let builder = SchemaBuilder()
-    builder.isForGateway = isForGateway
-    let roles: [(name: String, type: any Decodable.Type)] = [
+    let roles: [SchemaBuilder.Role] = [
       ("command", App.Command.self), ("reply", App.Reply.self), ("failure", App.Failure.self),
       ("event", App.Event.self), ("query", App.Query.self), ("answer", App.Answer.self),
     ]
-    var definitions = [Member]()
+    let builder = SchemaBuilder(roles: roles, isForGateway: isForGateway)
     for (name, type) in roles where type != Never.self {
-      definitions.append(Member(key: name, value: builder.schema(of: type)))
+      let schema = builder.schema(of: type)
+      if schema != SchemaBuilder.reference(to: name) { builder.define(name, as: schema) }
     }
     for table in App.settings.tables {
       let indexes = table.indexes.map {
@@ -33,12 +32,13 @@ extension JSON {
           "key": builder.schema(of: table.keyType), "value": builder.schema(of: table.valueType),
         ],
       ]
-      definitions.append(Member(key: "row of \(table.name)", value: row))
+      builder.define("row of \(table.name)", as: row)
     }
+    let own = roles.flatMap { role in builder.definitions.filter { $0.key == role.name } }
     self = [
       "$schema": "https://json-schema.org/draft/2020-12/schema",
       "title": "\(App.settings.name), revision \(App.settings.revision)", "$ref": "#/$defs/command",
-      "$defs": .object(definitions + builder.definitions),
+      "$defs": .object(own + builder.definitions.filter { !own.contains($0) }),
     ]
   }
 
@@ -55,40 +55,74 @@ extension JSON {
 /// A type asks for its next field only when it has got a value for the previous one. So the builder
 /// also finds a *sample* of each type.
 final class SchemaBuilder {
-  /// The types that contain themselves. All others are written out where they occur.
+  /// The name under which the schema has one of the application's own types.
+  typealias Role = (name: String, type: any Decodable.Type)
+
+  /// Structures and enumerations are defined here. Other types are written out where they occur.
   private(set) var definitions: [JSON.Member] = []
-  var isForGateway = false
-  private var references: [ObjectIdentifier: String] = [:]
+  private let roles: [Role]
+  private let isForGateway: Bool
+  private var names: [ObjectIdentifier: String] = [:]
   private var schemas: [ObjectIdentifier: JSON] = [:]
   private var samples: [ObjectIdentifier: Any] = [:]
   private var open: Set<ObjectIdentifier> = []
+  private var recursive: Set<ObjectIdentifier> = []
+
+  init(roles: [Role], isForGateway: Bool) {
+    self.roles = roles
+    self.isForGateway = isForGateway
+  }
+
+  static func reference(to name: String) -> JSON { Schema.reference(name).json }
+
+  func define(_ name: String, as schema: JSON) {
+    definitions.removeAll { $0.key == name }
+    definitions.append(JSON.Member(key: name, value: schema))
+  }
 
   func schema<Value: Decodable>(of type: Value.Type) -> JSON {
     if let scalar = type as? any JSONScalar.Type {
       return isForGateway ? Self.withoutDigitStrings(scalar.schema) : scalar.schema
     }
     if let collection = type as? any JSONCollection.Type { return collection.schema(with: self) }
-    if let values = JSON.allValues(of: type) { return ["enum": .array(values)] }
     let id = ObjectIdentifier(type)
     if let known = schemas[id] { return known }
     guard open.insert(id).inserted else {
-      let name = references[id] ?? "\("\(type)".filter(\.isLetter))\(references.count + 1)"
-      references[id] = name
-      return ["$ref": "#/$defs/\(name)"]
+      recursive.insert(id)
+      return Self.reference(to: name(of: type))
     }
     defer { open.remove(id) }
     let before = schemas
-    var schema = probe(type)
-    if let name = references[id] {
+    var schema = JSON.allValues(of: type).map { ["enum": .array($0)] } ?? probe(type)
+    if recursive.contains(id) {
       // Its parts get further now that it has a sample.
       schemas = before
-      let whole = probe(type)
-      definitions.removeAll { $0.key == name }
-      definitions.append(JSON.Member(key: name, value: whole))
-      schema = ["$ref": "#/$defs/\(name)"]
+      schema = probe(type)
+    }
+    if recursive.contains(id)
+      || ["properties", "oneOf", "enum"].contains(where: { schema[$0] != nil })
+    {
+      define(name(of: type), as: schema)
+      schema = Self.reference(to: name(of: type))
     }
     schemas[id] = schema
     return schema
+  }
+
+  /// The type's name in Swift, with a number if another type has it. Names differ by more than their
+  /// case, because generators change that. So a type `Command` is defined as the role `command`.
+  private func name(of type: Any.Type) -> String {
+    if let known = names[ObjectIdentifier(type)] { return known }
+    let own = "\(type)".filter { $0.isLetter || $0.isNumber }
+    let role = roles.first { $0.type == type && $0.name == own.lowercased() }
+    let taken = roles.map(\.name) + names.values.map { $0.lowercased() }
+    var name = role?.name ?? own
+    for number in 2... {
+      guard role == nil, taken.contains(name.lowercased()) else { break }
+      name = "\(own)\(number)"
+    }
+    names[ObjectIdentifier(type)] = name
+    return name
   }
 
   /// Only in JSON may a 64-bit number be a string. CBOR holds it exactly.
@@ -123,9 +157,12 @@ final class SchemaBuilder {
       return isHexadecimal || isForGateway ? [UInt8].schema : first.schema
     }
     guard first.cases > 1 else { return first.schema }
-    return [
-      "oneOf": .array([first.schema] + (1..<first.cases).map { probe(type, choice: $0).schema })
-    ]
+    let cases = [first.schema] + (1..<first.cases).map { probe(type, choice: $0).schema }
+    let titled = cases.map { schema -> JSON in
+      let title = "\(name(of: type)).\(schema["properties"]?.members.first?.key ?? "")"
+      return .object([JSON.Member(key: "title", value: .string(title))] + schema.members)
+    }
+    return ["oneOf": .array(titled)]
   }
 
   private func probe<Value: Decodable>(

@@ -1,6 +1,7 @@
 import Foundation
 import Testing
 import WitanService
+import WitanSystem
 import WitanTesting
 
 /// Its commands have each form that `Codable` types take.
@@ -18,11 +19,37 @@ private struct Forms: ReplicatedApplication {
     let author: PublicKey?
   }
 
+  /// Written by hand, as a list of a number or null, and a number of 128 bits.
+  struct Range: Codable, Sendable {
+    let start: Int?
+    let length: UInt128
+
+    init(from decoder: any Decoder) throws {
+      var list = try decoder.unkeyedContainer()
+      start = try list.decodeNil() ? nil : list.decode(Int.self)
+      length = try list.decode(UInt128.self)
+    }
+
+    func encode(to encoder: any Encoder) throws {
+      var list = encoder.unkeyedContainer()
+      if let start { try list.encode(start) } else { try list.encodeNil() }
+      try list.encode(length)
+    }
+  }
+
+  /// Its name is also that of another type.
+  enum Ink: Codable, Sendable {
+    enum Colour: String, Codable { case black, blue }
+
+    case fill(colour: Colour)
+  }
+
   enum Command: Codable, Sendable {
     case reset
     case paint(colour: Colour, coats: UInt8, drying: Duration?)
     case post(note: Note, at: Timestamp, attachment: [UInt8])
     case require(rule: Rule)
+    case print(ink: Ink)
     case bill(amount: Decimal, due: Date, scan: Data, total: UInt128)
     case count(names: [String: Int], keys: [PublicKey: Bool], tags: Set<String>, gaps: [Int?])
   }
@@ -75,6 +102,36 @@ struct ValueTests {
       try expect(schema.allows(json, in: schema), "\(json.text)")
       try expect(try CBOR.encode(json.decode(Forms.Command.self)) == CBOR.encode(command))
     }
+  }
+
+  @Test func `each structure and enumeration has its own name`() {
+    #expect(
+      schema["$defs"]?.members.map(\.key).sorted()
+        == ["Colour", "Colour2", "Ink", "Note", "Rule", "command", "reply"])
+  }
+
+  @Test(arguments: [#"[null,"1"]"#, #"[-2,"340282366920938463463374607431768211455"]"#])
+  func `a list that a type reads by hand survives`(text: String) throws {
+    #expect(try JSON(encoding: JSON(parsing: text).decode(Forms.Range.self)).text == text)
+  }
+
+  /// `#` stands for a member or an element, which is repeated with another number each time.
+  @Test(arguments: [
+    (#"{"count":{"names":{#},"keys":[],"tags":[],"gaps":[]}}"#, #""n#":1"#),
+    (#"{"count":{"names":{},"keys":[],"tags":[#],"gaps":[]}}"#, #""n#""#),
+    (#"{"count":{"names":{},"keys":[],"tags":[],"gaps":[#]}}"#, "#"),
+    (#"{"reset":{#}}"#, #""n#":1"#), ("{#}", #""n#":{}"#),
+  ])
+  func `decoding takes linear time`(form: String, part: String) throws {
+    func time(for count: Int) throws -> Micros {
+      let parts = (0..<count).map { part.replacing("#", with: "\($0)") }
+      let text = form.replacing("#", with: parts.joined(separator: ","))
+      let began = SystemClock.threadTime
+      _ = try? JSON(parsing: text).decode(Forms.Command.self)
+      return SystemClock.threadTime - began
+    }
+    // Quadratic time would make the factor 256.
+    #expect(try time(for: 8_000) < time(for: 500) * 64)
   }
 
   @Test(arguments: [
