@@ -143,16 +143,6 @@ public final class Gateway<App: ReplicatedApplication>: Sendable {
   }
 }
 
-extension HTTPRequest {
-  /// A parameter of the URL, or zero without it.
-  fileprivate func number(_ name: String) throws(HTTPError) -> UInt64 {
-    guard let number = UInt64(query[name] ?? "0") else {
-      throw HTTPError(.text("\(name) must be a whole number", status: 400))
-    }
-    return number
-  }
-}
-
 extension HTTPResponse {
   fileprivate static func bytes(_ bytes: [UInt8], status: UInt32 = 200) -> HTTPResponse {
     HTTPResponse(.bytes(bytes), type: "application/octet-stream", status: status)

@@ -15,7 +15,8 @@ import WitanText
 /// ```
 ///
 /// Methods and routes may block, so each request gets a thread. The exception are calls with a token
-/// of the door: there are many of them, and they wait for the network, so they run as tasks.
+/// of the door: there are many of them, and they wait for the network, so they run as tasks. Each key
+/// of the door has its own room, threads and rate, so that its callers can't keep out any others.
 package final class Service: Sendable {
   /// A path that isn't JSON-RPC.
   package struct Route: Sendable {
@@ -47,7 +48,7 @@ package final class Service: Sendable {
     /// Answers calls of other methods; returns nil if it doesn't know them either.
     package var fallback: (@Sendable (JSONRPC.Call, _ hasToken: Bool) throws -> JSON?)?
     /// Whether there are only routes, which any site may call under any name.
-    var isPublic = false
+    package var isPublic = false
     /// The module that is served in place of the dashboard's `watch.js`.
     var page: String?
     var door: (any AnyDoor)?
@@ -55,17 +56,22 @@ package final class Service: Sendable {
     package init() {}
   }
 
+  /// The owner of a rate.
+  private enum Caller: Hashable {
+    case address(UInt64)
+    case doorKey(Int)
+  }
+
   private let configuration: ServiceConfiguration
   private let offer: Offer
   private let methods: [String: RPCMethod]
   private let doorDocument: JSON
   private let threads: ThreadCache
-  /// For each key of the door, the size of its bodies that are being read or answered.
-  private let doorBytes = Mutex<[Int: Int]>([:])
+  private let doorShares: [DoorShare]
   /// The few threads that serve callers without a token beside a door, so that they can't take its
   /// processors. Nil without a door, and until the service starts.
   private let strangers = Mutex<WorkerPool?>(nil)
-  private let allowances = Mutex<[UInt64: Allowance]>([:])
+  private let allowances = Mutex<[Caller: Allowance]>([:])
 
   /// Large requests and answers, and slow calls, use the rate, too.
   private static let bytesPerPoint = 256
@@ -90,6 +96,8 @@ package final class Service: Sendable {
     self.configuration = configuration
     // Evicted connections count until their work has ended.
     threads = ThreadCache(limit: 2 * configuration.connections + 64)
+    let keys = offer.door?.userCount ?? 0
+    doorShares = (0..<keys).map { _ in DoorShare(oneOf: keys) }
     methods = Dictionary(offer.methods.map { ($0.name, $0) }) { first, _ in first }
   }
 
@@ -113,29 +121,20 @@ package final class Service: Sendable {
 
   // MARK: Admission
 
-  func doorUser(of request: HTTPRequest) -> Int? {
-    request.authorization.flatMap { offer.door?.user(with: $0) }
+  /// Nil unless the request is a JSON-RPC call with a token of the door.
+  func doorShare(forCall request: HTTPRequest) -> DoorShare? {
+    request.method == "POST" && request.path == "/" ? request.doorUser.map { doorShares[$0] } : nil
   }
-
-  /// Takes room for a part of a body, which must be given back with `release(bytes:of:)`. Only the
-  /// door's bodies count, because those of strangers are small.
-  func reserve(bytes: Int, for user: Int) -> Bool {
-    doorBytes.withLock { used in
-      guard used[user, default: 0] + bytes <= share(of: DoorLimits.bodyBytes) else { return false }
-      used[user, default: 0] += bytes
-      return true
-    }
-  }
-
-  func release(bytes: Int, of user: Int) { doorBytes.withLock { $0[user]? -= bytes } }
 
   func refuseAsBusy(_ request: HTTPRequest) -> HTTPResponse {
-    let failure = DoorError.busy.failure("the bodies of the waiting calls are too large; try again")
+    let failure = DoorError.busy.failure("too many calls of this key wait already; try again")
     return shared(.rpc(JSONRPC.response(failure)), request)
   }
 
-  /// Looks at a request before its body is read. Returns the most bytes that the body may have.
-  func admit(_ request: HTTPRequest) throws(HTTPError) -> Int {
+  /// Looks at a request before its body is read, and notes its key of the door. Returns the most
+  /// bytes that the body may have.
+  package func admit(_ request: inout HTTPRequest) throws(HTTPError) -> Int {
+    request.doorUser = request.authorization.flatMap { offer.door?.user(with: $0) }
     // A hostile page can make its own name resolve to this machine.
     if !offer.isPublic, let host = request.host, !isKnown(host) {
       throw HTTPError(
@@ -238,14 +237,14 @@ package final class Service: Sendable {
     of request: HTTPRequest, _ body: (inout Allowance, Micros) -> Value
   ) -> Value {
     let rate = Double(max(1, configuration.rate))
+    let caller = request.doorUser.map(Caller.doorKey) ?? .address(request.sender)
     return allowances.withLock { allowances in
       let now = SystemClock.uptime
-      if allowances.count >= Self.senderLimit, allowances[request.sender] == nil {
+      if allowances.count >= Self.senderLimit, allowances[caller] == nil {
         let debtors = allowances.filter { !$0.value.isWhole(at: now) }.prefix(Self.senderLimit / 2)
         allowances = Dictionary(uniqueKeysWithValues: Array(debtors))
       }
-      return body(
-        &allowances[request.sender, default: Allowance(burst: rate, perSecond: rate)], now)
+      return body(&allowances[caller, default: Allowance(burst: rate, perSecond: rate)], now)
     }
   }
 
@@ -258,17 +257,17 @@ package final class Service: Sendable {
   func respondInBackground(
     to request: HTTPRequest, completion: @escaping @Sendable (HTTPResponse) -> Void
   ) -> Task<Void, Never>? {
-    if let door = offer.door, let user = request.doorUser, request.method == "POST",
-      request.path == "/"
-    {
-      return Task { completion(await respond(to: request, by: door, user: user)) }
+    if let door = offer.door, let user = request.doorUser, let share = doorShare(forCall: request) {
+      return Task(executorPreference: share.executor) {
+        completion(await self.respond(to: request, by: door, user: user))
+      }
     }
     let work: @Sendable () -> Void = { completion(self.respond(to: request)) }
     // Health checks don't wait behind other strangers.
-    if isStranger(request), route(of: request)?.cost != .low, let pool = strangers.withLock({ $0 })
-    {
+    let isHealthCheck = route(of: request)?.cost == .low
+    if isStranger(request), !isHealthCheck, let pool = strangers.withLock({ $0 }) {
       pool.submit(work)
-    } else if !threads.start(work) {
+    } else if !(request.doorUser.map { doorShares[$0].threads } ?? threads).start(work) {
       let refusal = shared(.text("too many requests are in progress", status: 503), request)
       return Task { completion(refusal) }
     }
@@ -295,14 +294,16 @@ package final class Service: Sendable {
     guard methods[call.method] != nil else {
       throw .unknown(call.method, among: door.signatures.map(\.name) + offer.methods.map(\.name))
     }
-    let result: Result<JSON, RPCError>? = await threads.run {
+    let result: Result<JSON, RPCError>? = await doorShares[user].threads.run {
       Result { () throws(RPCError) in try self.answer(call, in: request) }
     }
     return try (result ?? .failure(.overRate)).get()
   }
 
   /// May block.
-  func respond(to request: HTTPRequest) -> HTTPResponse { shared(response(to: request), request) }
+  package func respond(to request: HTTPRequest) -> HTTPResponse {
+    shared(response(to: request), request)
+  }
 
   /// Lets a listed site read the response.
   private func shared(_ response: HTTPResponse, _ request: HTTPRequest) -> HTTPResponse {

@@ -65,7 +65,7 @@ enum DoctorCommand {
     let count = witan_raise_file_limit()
     return Finding(
       subject: "connections", text: "up to \(Human.count(count)) files and connections",
-      remedy: count < 5_000 ? "raise the hard limit (ulimit -Hn) to 5,000 or more" : nil)
+      remedy: count < 10_000 ? "raise the hard limit (ulimit -Hn) to 10,000 or more" : nil)
   }
 
   private static func memory() -> Finding {

@@ -19,35 +19,15 @@ protocol AnyDoor: Sendable {
   func answer(_ call: JSONRPC.Call, of user: Int) async throws(RPCError) -> JSON?
 }
 
-/// Each key gets an equal part of these limits, except for `answerBytes`. A flood with one token
-/// thus leaves room for the others.
-enum DoorLimits {
-  /// The further connections that a service with a door accepts.
-  static let connections = 1_024
-  /// The size of all bodies that are being read or answered.
-  static let bodyBytes = 8 << 20
-  /// The size of responses after which the rest of a batch is refused.
-  static let answerBytes = 128 << 10
-  /// The calls of each kind that may wait at a time.
-  static let calls = 2_048
-  /// The memory for the outcomes of tickets.
-  static let ticketBytes = 64 << 20
-}
-
 /// Serves an application's API to the node's own organisation. The node signs the calls, and
 /// verifies their results, as any client does.
 final class Door<App: ReplicatedApplication>: AnyDoor {
   private typealias Outcome = Result<JSON, RPCError>
 
-  /// Each kind has its own limit. A poll waits for events, and the service doesn't notice if its
-  /// caller leaves, so abandoned polls must not keep reads out.
-  private enum CallKind { case command, read, poll }
-
   /// A key, and the calls of its tokens.
   private final class User: Sendable {
     let key: Ed25519.SecretKey
     let tickets: Mutex<TicketBook<Task<Outcome, Never>>>
-    let waiting = Mutex<[CallKind: Int]>([:])
     /// A block that the network is known to have reached.
     let knownBlock = Mutex<SequenceNumber>(0)
     let client = Mutex<(client: ApplicationClient<App>, since: Micros)?>(nil)
@@ -97,7 +77,7 @@ final class Door<App: ReplicatedApplication>: AnyDoor {
   private static func digest(of header: String) -> Digest { SHA256.hash(Array(header.utf8)) }
 
   var signatures: [RPCSignature] { methods.signatures }
-  var schema: JSON { JSON(schemaOf: App.self) }
+  var schema: JSON { methods.schema }
   var userCount: Int { users.count }
 
   func user(with authorization: String) -> Int? { tokens[Self.digest(of: authorization)] }
@@ -136,10 +116,10 @@ final class Door<App: ReplicatedApplication>: AnyDoor {
         ]
       }
     case .getEvents(let cursor, let wait):
-      return try await withClient(of: user, for: wait > .zero ? .poll : .read) { client in
+      return try await read(for: user) { client in
         if let cursor { try await requireReached(cursor.block, for: user, with: client) }
         return try await events(after: cursor, wait: wait, for: user, with: client)
-      }.get()
+      }
     }
   }
 
@@ -157,30 +137,18 @@ final class Door<App: ReplicatedApplication>: AnyDoor {
     } catch { throw .unavailable("the node can't send calls: \(error)") }
   }
 
-  /// Runs `body` with the user's client, unless too many of its calls wait.
   private func withClient(
-    of user: User, for kind: CallKind, _ body: (ApplicationClient<App>) async throws -> JSON
+    of user: User, isRead: Bool, _ body: (ApplicationClient<App>) async throws -> JSON
   ) async -> Outcome {
-    func count(_ change: Int) -> Int {
-      user.waiting.withLock { waiting in
-        waiting[kind, default: 0] += change
-        return waiting[kind, default: 0]
-      }
-    }
-    let limit = DoorLimits.calls / users.count
-    defer { _ = count(-1) }
-    guard count(1) <= limit else {
-      return .failure(DoorError.busy.failure("\(limit) calls of this key wait already; try again"))
-    }
     do { return .success(try await body(client(of: user))) } catch {
-      return .failure(DoorError.failure(for: error, isRead: kind != .command))
+      return .failure(DoorError.failure(for: error, isRead: isRead))
     }
   }
 
   // MARK: Commands
 
   private func submit(_ call: ClientCall, isTransaction: Bool, for user: User) async -> Outcome {
-    await withClient(of: user, for: .command) { client in
+    await withClient(of: user, isRead: false) { client in
       let outcome = try await client.perform(call)
       let replies = try Self.values(in: outcome, of: App.Reply.self)
       let block = JSON.count(outcome.block.rawValue)
@@ -261,7 +229,7 @@ final class Door<App: ReplicatedApplication>: AnyDoor {
   private func read(
     for user: User, _ body: (ApplicationClient<App>) async throws -> JSON
   ) async throws(RPCError) -> JSON {
-    try await withClient(of: user, for: .read, body).get()
+    try await withClient(of: user, isRead: true, body).get()
   }
 
   private func ask(_ call: ClientCall, with client: ApplicationClient<App>) async throws -> JSON {

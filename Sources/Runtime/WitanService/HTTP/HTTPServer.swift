@@ -71,9 +71,25 @@ package final class HTTPServer {
       }
     }
 
-    func releaseBody(of upload: Upload) {
-      guard let user = upload.request.doorUser else { return }
-      handler.release(bytes: exchange(&upload.reserved, with: 0), of: user)
+    /// Takes room for what has arrived of a call through the door, or refuses the call as busy.
+    /// Other requests need none, because a stranger's body is small.
+    func reserveRoom(for upload: Upload) {
+      guard upload.response == nil, let share = handler.doorShare(forCall: upload.request) else {
+        return
+      }
+      let bytes = max(upload.received, DoorLimits.leastCallBytes) - upload.reserved
+      guard share.reserve(bytes: bytes) else {
+        // Give the room back at once, or large bodies that arrive together would all be refused.
+        releaseRoom(of: upload)
+        upload.response = handler.refuseAsBusy(upload.request)
+        return
+      }
+      upload.reserved += bytes
+    }
+
+    func releaseRoom(of upload: Upload) {
+      handler.doorShare(forCall: upload.request)?.release(
+        bytes: exchange(&upload.reserved, with: 0))
       upload.request.body = []
     }
 
@@ -145,13 +161,15 @@ package final class HTTPServer {
     let ended: MHD_RequestCompletedCallback = { context, _, state, _ in
       guard let context, let upload = state?.pointee else { return }
       let server = Unmanaged<Context>.fromOpaque(context).takeUnretainedValue()
-      server.releaseBody(of: Unmanaged<Upload>.fromOpaque(upload).takeRetainedValue())
+      server.releaseRoom(of: Unmanaged<Upload>.fromOpaque(upload).takeRetainedValue())
       state?.pointee = nil
     }
+    // At its own limit, the library accepts no more connections, not even a health check. It also
+    // counts those that were evicted or abandoned, until their requests have ended.
+    let socketLimit = 2 * connections + 64 + DoorLimits.calls
     let options: [any CVarArg] = [
       MHD_OPTION.LISTEN_SOCKET.rawValue, listener.socket,
-      // Evicted connections count until their requests have ended.
-      MHD_OPTION.CONNECTION_LIMIT.rawValue, UInt32(clamping: 2 * connections + 64),
+      MHD_OPTION.CONNECTION_LIMIT.rawValue, UInt32(clamping: socketLimit),
       MHD_OPTION.NOTIFY_CONNECTION.rawValue, unsafeBitCast(changed, to: OpaquePointer.self),
       OpaquePointer(pointer),
       MHD_OPTION.CONNECTION_TIMEOUT.rawValue, Self.idleSeconds,
@@ -167,8 +185,7 @@ package final class HTTPServer {
       }
       let server = Unmanaged<Context>.fromOpaque(context).takeUnretainedValue()
       guard let upload = state.pointee else {
-        let request = HTTPRequest(String(cString: method), String(cString: path), on: connection)
-        return HTTPServer.begin(request, on: connection, server, state)
+        return HTTPServer.begin(method, path, on: connection, server, state)
       }
       return HTTPServer.read(
         UnsafeRawBufferPointer(start: data, count: exchange(&size.pointee, with: 0)),
@@ -194,15 +211,16 @@ package final class HTTPServer {
   }
 
   private static func begin(
-    _ request: consuming HTTPRequest, on connection: OpaquePointer, _ server: Context,
-    _ state: UnsafeMutablePointer<UnsafeMutableRawPointer?>
+    _ method: UnsafePointer<CChar>, _ path: UnsafePointer<CChar>, on connection: OpaquePointer,
+    _ server: Context, _ state: UnsafeMutablePointer<UnsafeMutableRawPointer?>
   ) -> MHD_Result {
-    request.doorUser = server.handler.doorUser(of: request)
-    if let user = request.doorUser { server.trust(witan_socket(connection), of: user) }
     do {
-      let limit = try server.handler.admit(request)
-      state.pointee = Unmanaged.passRetained(Upload(request, limit: limit, on: connection))
-        .toOpaque()
+      var request = try HTTPRequest(method, path, on: connection)
+      let limit = try server.handler.admit(&request)
+      if let user = request.doorUser { server.trust(witan_socket(connection), of: user) }
+      let upload = Upload(request, limit: limit, on: connection)
+      server.reserveRoom(for: upload)
+      state.pointee = Unmanaged.passRetained(upload).toOpaque()
       return .YES
     } catch { return send(error.response, over: connection) }
   }
@@ -218,17 +236,8 @@ package final class HTTPServer {
     // A body in chunks announces no size. The library can't respond before its end.
     upload.received += part.count
     guard upload.received <= upload.limit else { return .NO }
-    guard upload.response == nil else { return .YES }
-    if let user = upload.request.doorUser {
-      guard server.handler.reserve(bytes: part.count, for: user) else {
-        // Give the room back at once, or large bodies that arrive together would all be refused.
-        server.releaseBody(of: upload)
-        upload.response = server.handler.refuseAsBusy(upload.request)
-        return .YES
-      }
-      upload.reserved += part.count
-    }
-    upload.request.body += part
+    server.reserveRoom(for: upload)
+    if upload.response == nil { upload.request.body += part }
     return .YES
   }
 
@@ -250,28 +259,31 @@ package final class HTTPServer {
 }
 
 extension HTTPRequest {
-  fileprivate init(_ method: String, _ path: String, on connection: OpaquePointer) {
-    func header(_ name: String) -> String? {
-      MHD_lookup_connection_value(connection, .HEADER_KIND, name).map { String(cString: $0) }
-    }
-    self.init(method: method, path: path)
-    host = header("Host")
-    origin = header("Origin")
-    // The name of the scheme may have any case.
-    authorization = header("Authorization").map { text in
-      text.prefix(7).lowercased() == "bearer " ? "Bearer \(text.dropFirst(7))" : text
-    }
-    site = header("Sec-Fetch-Site")
-    length = header("Content-Length").map { Int($0) ?? .max } ?? 0
-    sender = HTTPServer.origin(of: connection)
+  fileprivate init(
+    _ method: UnsafePointer<CChar>, _ path: UnsafePointer<CChar>, on connection: OpaquePointer
+  ) throws(HTTPError) {
+    typealias Query = [(name: [UInt8], value: [UInt8])]
+    var query = Query()
     withUnsafeMutablePointer(to: &query) { query in
       let add: MHD_KeyValueIterator = { query, _, name, value in
         guard let query, let name, let value else { return .YES }
-        query.assumingMemoryBound(to: [String: String].self).pointee[String(cString: name)] =
-          String(cString: value)
+        query.assumingMemoryBound(to: Query.self).pointee.append((name.bytes, value.bytes))
         return .YES
       }
       _ = MHD_get_connection_values(connection, .GET_ARGUMENT_KIND, add, query)
     }
+    try self.init(method: method.bytes, path: path.bytes, query: query) {
+      MHD_lookup_connection_value(connection, .HEADER_KIND, $0)?.bytes
+    }
+    sender = HTTPServer.origin(of: connection)
+  }
+}
+
+extension UnsafePointer<CChar> {
+  /// The bytes of a C string.
+  fileprivate var bytes: [UInt8] {
+    var count = 0
+    while self[count] != 0 { count += 1 }
+    return Array(UnsafeRawBufferPointer(start: self, count: count))
   }
 }

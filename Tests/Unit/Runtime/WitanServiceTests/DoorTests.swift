@@ -1,4 +1,3 @@
-import CWitanSystem
 import Foundation
 import Testing
 import Witan
@@ -15,6 +14,23 @@ private struct Tally: ReplicatedApplication {
   struct Command: Codable {
     let name: String
     let amount: UInt64
+  }
+
+  /// A name, of which one takes as long to decode as a test wants.
+  struct Name: Codable {
+    static let slow = "slow"
+    static let decoding = ConditionLock((hasBegun: false, isReleased: false))
+
+    let text: String
+
+    init(from decoder: any Decoder) throws {
+      text = try String(from: decoder)
+      guard text == Self.slow else { return }
+      Self.decoding.enter { $0.hasBegun = true }
+      Self.decoding.wait { $0.isReleased ? () : nil }
+    }
+
+    func encode(to encoder: any Encoder) throws { try text.encode(to: encoder) }
   }
 
   enum Failure: String, Codable, Error { case zero }
@@ -35,8 +51,8 @@ private struct Tally: ReplicatedApplication {
 
   typealias Event = String
 
-  func answer(_ name: String, for reader: PublicKey, in state: Snapshot) throws -> UInt64 {
-    try state[Self.sums[Pair(reader, name)], default: 0]
+  func answer(_ name: Name, for reader: PublicKey, in state: Snapshot) throws -> UInt64 {
+    try state[Self.sums[Pair(reader, name.text)], default: 0]
   }
 
   func mayRead(_ rows: RowRange, by reader: PublicKey, in state: Snapshot) -> Bool {
@@ -68,23 +84,29 @@ private final class Office: Sendable {
 
   deinit { TextFile.deleteFolder(folder) }
 
-  func service(door: [DoorKey]? = nil) throws -> NodeService<Tally> {
+  func service(door: [DoorKey]? = nil, hooks: ServiceHooks<Tally> = .init(), rate: Int? = nil)
+    throws -> NodeService<Tally>
+  {
     let anywhere = Address(host: "127.0.0.1", port: 0)
     var http = ServiceConfiguration(address: anywhere)
     http.token = Self.watcher
+    http.rate = rate ?? http.rate
     http.door =
       door ?? [DoorKey(token: Self.ada, key: keys[1]), DoorKey(token: Self.bob, key: keys[2])]
     let configuration = NodeConfiguration(
       genesis: genesis, key: keys[0], folder: "\(folder)/data", listeningAt: anywhere, peers: [:])
-    return try NodeService(Tally(), configuration, http)
+    return try NodeService(Tally(), configuration, http, hooks: hooks)
   }
 
-  func run(door: [DoorKey]? = nil, _ body: (Visitor) async throws -> Void) async throws {
-    let service = try service(door: door)
+  func run(
+    door: [DoorKey]? = nil, hooks: ServiceHooks<Tally> = .init(), rate: Int? = nil,
+    _ body: (Visitor) async throws -> Void
+  ) async throws {
+    let service = try service(door: door, hooks: hooks, rate: rate)
     try await withThrowingTaskGroup { group in
       group.addTask { try await service.run() }
       while service.address == nil { try await Task.sleep(for: .milliseconds(10)) }
-      try await body(Visitor(url: "http://\(try #require(service.address))"))
+      try await body(Visitor(address: #require(service.address)))
       group.cancelAll()
       try await group.waitForAll()
     }
@@ -92,13 +114,13 @@ private final class Office: Sendable {
 }
 
 private struct Visitor {
-  let url: String
+  let address: Address
 
   /// The result, or the code of the error.
   func callAsFunction(_ method: String, _ parameters: JSON = [], as token: String? = Office.ada)
     async throws -> JSON
   {
-    var client = try RPCClient(url: url)
+    var client = try RPCClient(url: "http://\(address)")
     client.token = token
     // The door's calls are tasks, and other tests may hold all threads for minutes.
     client.timeout = .minutes(30)
@@ -114,6 +136,18 @@ private struct Visitor {
   }
 
   func ticket() async throws -> JSON { try #require(try await self("app_getTickets").array?.first) }
+
+  func expectServiceBesideAda(sourceLocation: SourceLocation = #_sourceLocation) async throws {
+    // The health check may say that the node hasn't been looked at yet.
+    for (path, content) in [("/healthz", /^ok|replica/), ("/metrics", /witan_ready/)] {
+      let response = try RawConnection.exchange(RawConnection.request("GET \(path)"), with: address)
+      #expect(response.body.contains(content), "\(response)", sourceLocation: sourceLocation)
+    }
+    let results = try await [
+      self("app_getKey", as: Office.bob), self("node_getStatus", as: Office.bob),
+    ]
+    #expect(results[0].string != nil && results[1]["view"] != nil, sourceLocation: sourceLocation)
+  }
 }
 
 @Suite(.patience(seconds: 120)) struct DoorTests {
@@ -252,18 +286,94 @@ private struct Visitor {
     }
   }
 
-  @Test func `waiting calls are bounded for each key, and end when the node stops`() async throws {
+  /// What the callers of one key repeat during an outage, and hang up on.
+  enum Flood: CaseIterable { case ticket, command, read, poll }
+
+  @Test(arguments: Flood.allCases)
+  func `one key's abandoned calls are bounded, and keep out nothing else`(flood: Flood)
+    async throws
+  {
     let office = try Office(members: 2)
-    // With 64 keys, each may have 32 commands waiting.
+    try await office.run { door in
+      let command: JSON = ["name": "a", "amount": 1]
+      let call: JSON =
+        switch flood {
+        case .ticket: ["method": "app_call", "params": [command, try await door.ticket()]]
+        case .command: ["method": "app_call", "params": [command]]
+        case .read: ["method": "app_read", "params": ["last"]]
+        case .poll: ["method": "app_getEvents", "params": ["0@0", 60]]
+        }
+      let request = RawConnection.request("POST /", token: Office.ada, body: call.text)
+      // A repeated ticket waits for nothing but its first attempt, so no other limit applies to it.
+      // Send more of them than the server has connections.
+      for _ in 0..<(flood == .ticket ? 5_000 : 1_100) {
+        try RawConnection(to: door.address).send(request)
+        await Task.yield()
+      }
+      while try await door("app_getKey").text != "-32005" {
+        try RawConnection(to: door.address).send(request)
+      }
+      try await door.expectServiceBesideAda()
+    }
+  }
+
+  @Test func `one key's rate and threads are its own`() async throws {
+    let isReleased = ConditionLock(false)
+    var hooks = ServiceHooks<Tally>()
+    hooks.methods = { _ in
+      [
+        RPCMethod("tally_wait", "", returns: .flag, cost: .low, needsToken: false) { _ in
+          isReleased.wait { $0 ? true : nil }
+        }
+      ]
+    }
+    try await Office().run(hooks: hooks, rate: 1_000) { door in
+      defer { isReleased.enter { $0 = true } }
+      func post(_ method: String) -> [UInt8] {
+        RawConnection.request("POST /", token: Office.ada, body: #"{"method": "\#(method)"}"#)
+      }
+      // These would hold all threads of the service.
+      for _ in 0..<600 { try RawConnection(to: door.address).send(post("tally_wait")) }
+      while try await door("node_getStatus").text != "-32005" {}
+      try await door.expectServiceBesideAda()
+
+      isReleased.enter { $0 = true }
+      let expensive = RawConnection.request("GET /openrpc.json", token: Office.ada)
+      while try RawConnection.exchange(expensive, with: door.address).status != 429 {}
+      try await door.expectServiceBesideAda()
+    }
+  }
+
+  @Test func `one key's bodies are decoded while another key is served`() async throws {
+    try await Office().run { door in
+      let slow = #"{"method": "app_ask", "params": ["\#(Tally.Name.slow)"]}"#
+      defer { Tally.Name.decoding.enter { $0.isReleased = true } }
+      // More than the cooperative pool has threads.
+      let connections = try (0...SystemThread.processors).map { _ in
+        let connection = try RawConnection(to: door.address)
+        connection.send(RawConnection.request("POST /", token: Office.ada, body: slow))
+        return connection
+      }
+      while !Tally.Name.decoding.enter(\.hasBegun) { try await Task.sleep(for: .milliseconds(10)) }
+      // Nothing is awaited here, so that the test fails, and doesn't hang, if the pool is blocked.
+      let key = RawConnection.request(
+        "POST /", token: Office.bob, body: #"{"method": "app_getKey"}"#)
+      #expect(try RawConnection.exchange(key, with: door.address).status == 200)
+      withExtendedLifetime(connections) {}
+    }
+  }
+
+  @Test func `waiting calls end when the node stops`() async throws {
+    let office = try Office(members: 2)
+    // With 64 keys, each may have 32 calls waiting.
     let others = try (1..<64).map { DoorKey(token: "\(Office.bob)\($0)", key: try .generate()) }
     try await withThrowingTaskGroup(of: String.self) { group in
       try await office.run(door: others + [DoorKey(token: Office.ada, key: office.keys[1])]) {
         door async throws in
-        for _ in 0..<40 {
-          group.addTask { (try? await door.add(1, ticket: door.ticket()).text) ?? "no response" }
+        for ticket in try #require(try await door("app_getTickets", [40]).array) {
+          group.addTask { (try? await door.add(1, ticket: ticket).text) ?? "no response" }
         }
         for _ in 0..<8 { #expect(try await group.next() == "-32005") }
-        #expect(try await door("app_getKey", as: others[0].token).string != nil)
       }
       for try await outcome in group { #expect(outcome == "no response") }
     }
@@ -271,17 +381,14 @@ private struct Visitor {
 
   @Test func `one key's connections and bodies leave room for another's`() async throws {
     try await Office().run { door in
-      let address = try Address(String(door.url.trimmingPrefix("http://"))).resolved()
-      var sockets: [Int32] = []
-      defer { for socket in sockets { close(socket) } }
       let head =
         "POST / HTTP/1.1\r\nHost: localhost\r\nAuthorization: bearer \(Office.bob)\r\nContent-Length: 20000\r\n\r\n"
-      let incomplete = Array(head.utf8) + [UInt8](repeating: 32, count: 8_000)
       _ = try await door.add(1)
+      var connections: [RawConnection] = []
+      defer { withExtendedLifetime(connections) {} }
       for _ in 0..<1_400 {
-        let socket = witan_connect(address.raw, 10)
-        _ = witan_send(socket, incomplete, incomplete.count)
-        sockets.append(socket)
+        connections.append(try RawConnection(to: door.address))
+        connections.last?.send(head.utf8 + [UInt8](repeating: 32, count: 8_000))
         await Task.yield()
       }
       #expect(
@@ -298,6 +405,13 @@ private struct Visitor {
       #expect(
         used.count > 5 && Set(used).isSubset(of: defined.map { "#/components/schemas/\($0)" }))
       #expect(defined.contains("row_of_sums") && defined.contains("failure"))
+      let methods = try #require(document["methods"]?.array)
+      // OpenRPC allows no extensions in an error.
+      let errors = methods.flatMap { $0["errors"]?.array ?? [] }
+      #expect(Set(errors.flatMap { $0.members.map(\.key) }) == ["code", "message"])
+      let read = try #require(methods.first { $0["name"] == "app_read" })
+      #expect(read["params"]?.text.contains("schemas/PairPublicKeyString") == true)
+      #expect(read["result"]?.text.contains(#""maximum":\#(UInt64.max)"#) == true)
     }
   }
 }

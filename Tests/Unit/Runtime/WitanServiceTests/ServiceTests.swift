@@ -1,3 +1,4 @@
+import CWitanSystem
 import Foundation
 import Testing
 import Witan
@@ -22,6 +23,10 @@ struct ServiceTests {
         returns: .count, needsToken: false
       ) { .count($0.count("a") + $0.count("b")) },
       RPCMethod("change", "", returns: .flag) { _ in true },
+      RPCMethod("fail", "", [.init("here", .flag, "")], returns: .any, needsToken: false) {
+        throw $0["here"] == true
+          ? WitanError.environment("", remedy: "") : WitanError("", remedy: "")
+      },
     ]
     change(&configuration, &offer)
     return Service(offer, configuration)
@@ -44,7 +49,7 @@ struct ServiceTests {
   {
     var request = HTTPRequest(method: "GET", path: "/", host: "127.0.0.1:8600")
     change(&request)
-    do { _ = try service.admit(request) } catch { return error.response.status }
+    do { _ = try service.admit(&request) } catch { return error.response.status }
     return service.respond(to: request).status
   }
 
@@ -61,6 +66,11 @@ struct ServiceTests {
     }
   }
 
+  @Test func `an error says whether repeating the call may help`() throws {
+    #expect(
+      try ["[true]", "[false]"].map { try call(service(), "fail", $0) } == ["-32002", "-32602"])
+  }
+
   @Test func `a method needs the token unless it says otherwise`() throws {
     let guarded = service { configuration, _ in configuration.token = Self.token }
     #expect(try call(guarded, "change", token: Self.token) == "true")
@@ -73,7 +83,9 @@ struct ServiceTests {
   @Test func `pages of other sites and rebound names are refused`() {
     let plain = service()
     #expect(status(plain) { $0.origin = "http://127.0.0.1:8600" } == 200)
-    #expect(status(plain) { $0.host = "localhost:9" } == 200)
+    for host in ["localhost:9", "10.1.2.3", "[::1]:8600"] {
+      #expect(status(plain) { $0.host = host } == 200, "\(host)")
+    }
     let open = service { configuration, _ in
       (configuration.address, configuration.hosts) = (
         Address(host: "0.0.0.0", port: 1), ["own.example"]
@@ -110,6 +122,51 @@ struct ServiceTests {
     }
     #expect(try call(service, "read").utf8.count > 1 << 20)
     #expect(status(service) == 429)
+  }
+
+  @Test func `a stranger's batch ends sooner than the operator's`() throws {
+    let service = service { configuration, offer in
+      configuration.token = Self.token
+      let text = JSON.string(String(repeating: "a", count: 40 << 10))
+      offer.methods = [RPCMethod("read", "", returns: .text, needsToken: false) { _ in text }]
+    }
+    let call: JSON = ["jsonrpc": "2.0", "method": "read", "id": 1]
+    let answered = try [nil, "Bearer \(Self.token)"].map { authorization in
+      var request = HTTPRequest(method: "POST", path: "/", authorization: authorization)
+      request.body = Array(JSON.array(Array(repeating: call, count: 5)).text.utf8)
+      guard case .bytes(let bytes) = service.respond(to: request).body else { return 0 }
+      let responses = try JSON(parsing: String(decoding: bytes, as: UTF8.self)).array ?? []
+      return responses.count { $0["result"] != nil }
+    }
+    #expect(answered == [2, 5])
+  }
+
+  @Test func `beyond the limit of connections, the oldest is closed`() throws {
+    let server = try service { configuration, _ in
+      configuration.address = Address(host: "127.0.0.1", port: 0)
+      configuration.connections = 4
+    }.start()
+    defer { withExtendedLifetime(server) {} }
+    let connections = try (0..<5).map { _ in try RawConnection(to: server.address) }
+    // The server closes idle connections after 15 seconds.
+    #expect(connections[0].receive(untilSilentFor: 10_000).isClosed)
+    #expect(connections[1...].allSatisfy { !$0.receive(untilSilentFor: 0).isClosed })
+  }
+
+  /// Other tests open and close descriptors, so this one has a process of its own.
+  @Test func `calls leave no descriptor open, whether they succeed or not`() async {
+    await #expect(processExitsWith: .success) {
+      let server = try ServiceTests().service { configuration, _ in
+        configuration.address = Address(host: "127.0.0.1", port: 0)
+      }.start()
+      let client = try RPCClient(url: "http://\(server.address)")
+      let before = witan_own_usage().openFiles
+      for method in ["add", "fail", "none"] {
+        for _ in 0..<20 { _ = try? client.call(method, [1]) }
+      }
+      // The server may not have closed its side of the last connections yet.
+      withExtendedLifetime(server) { #expect(witan_own_usage().openFiles < before + 20) }
+    }
   }
 
   @Test func `only embedded files are served, and large bodies aren't read`() {
