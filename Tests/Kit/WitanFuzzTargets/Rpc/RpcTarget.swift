@@ -7,9 +7,13 @@ import WitanText
 
 extension FuzzTarget {
   static let rpc = FuzzTarget(
-    "Rpc", "JSON-RPC requests: responses must follow the protocol for any input.",
-    dictionary: RpcChecks.words, examples: RpcChecks.bodies
-  ) { (bytes) throws(FindingError) in
+    "Rpc", "HTTP and JSON-RPC requests: responses must follow the protocol for any input.",
+    dictionary: RpcChecks.words + HTTPChecks.words, examples: RpcChecks.bodies + HTTPChecks.examples
+  ) { (input) throws(FindingError) in
+    // An empty line ends the head. Without one, the input is only a body.
+    let gap = input.firstRange(of: Array("\n\n".utf8))
+    let bytes = Array(input[(gap?.upperBound ?? 0)...])
+    if let gap { try HTTPChecks.check(head: input[..<gap.lowerBound], body: bytes) }
     let answer = RpcChecks.answer(bytes)
     try expect(
       answer == RpcChecks.answer(bytes), "purity", "the same request has two different responses")
@@ -67,7 +71,7 @@ enum RpcChecks {
     return watch
   }()
 
-  private static let method = RPCMethod.getSlashable(memory: 100) { watch.report(window: $0).json }
+  static let method = RPCMethod.getSlashable(memory: 100) { watch.report(window: $0).json }
 
   private static let door = DoorMethods<Catalogue>()
 
