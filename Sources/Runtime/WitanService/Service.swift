@@ -258,7 +258,7 @@ package final class Service: Sendable {
     to request: HTTPRequest, completion: @escaping @Sendable (HTTPResponse) -> Void
   ) -> Task<Void, Never>? {
     if let door = offer.door, let user = request.doorUser, let share = doorShare(forCall: request) {
-      return Task(executorPreference: share.executor) {
+      return Task(executorPreference: share.executor(forBytes: request.body.count)) {
         completion(await self.respond(to: request, by: door, user: user))
       }
     }

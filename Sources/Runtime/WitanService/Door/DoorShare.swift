@@ -23,15 +23,19 @@ enum DoorLimits {
 
 /// The room and the threads of one key of the door. Its callers can use up only these.
 final class DoorShare: Sendable {
-  /// Runs the key's calls. Decoding a large body takes most of a second, and would hold up other
-  /// keys and the embedding server if it ran in the cooperative pool.
-  let executor = SerialThread()
+  private let largeCalls = SerialThread()
   let threads: ThreadCache
   private let freeBytes: Mutex<Int>
 
   init(oneOf keys: Int) {
     threads = ThreadCache(limit: DoorLimits.threads / keys)
     freeBytes = Mutex(DoorLimits.bodyBytes / keys)
+  }
+
+  /// Decoding a large body would hold up other keys and the embedding server if it ran in the
+  /// cooperative pool. For a small one, changing threads costs more than the work.
+  func executor(forBytes count: Int) -> (any TaskExecutor)? {
+    count > DoorLimits.leastCallBytes ? largeCalls : nil
   }
 
   /// Takes room for a body, which must be given back with `release(bytes:)`.

@@ -344,9 +344,11 @@ private struct Visitor {
     }
   }
 
-  @Test func `one key's bodies are decoded while another key is served`() async throws {
+  @Test func `one key's large bodies are decoded while another key is served`() async throws {
     try await Office().run { door in
-      let slow = #"{"method": "app_ask", "params": ["\#(Tally.Name.slow)"]}"#
+      let slow =
+        #"{"method": "app_ask", "params": ["\#(Tally.Name.slow)"]}"#
+        + String(repeating: " ", count: 10_000)
       defer { Tally.Name.decoding.enter { $0.isReleased = true } }
       // More than the cooperative pool has threads.
       let connections = try (0...SystemThread.processors).map { _ in
