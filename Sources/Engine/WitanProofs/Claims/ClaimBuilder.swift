@@ -21,6 +21,8 @@ public enum ClaimBuilder {
   public static func buildExpression(_ part: ClaimPart) -> [ClaimPart] { [part] }
   public static func buildArray(_ parts: [[ClaimPart]]) -> [ClaimPart] { parts.flatMap { $0 } }
   public static func buildOptional(_ parts: [ClaimPart]?) -> [ClaimPart] { parts ?? [] }
+  public static func buildEither(first parts: [ClaimPart]) -> [ClaimPart] { parts }
+  public static func buildEither(second parts: [ClaimPart]) -> [ClaimPart] { parts }
 }
 
 extension Claim {

@@ -34,6 +34,23 @@ struct ClaimTests {
       Z3Solver().ruling(on: wrong).outcome == .refuted("its assertions can all hold: x = (- 1)"))
   }
 
+  @Test(arguments: 0...2) func `a claim may contain branches and loops`(choice: Int) throws {
+    let built = try Claim("a claim") {
+      if choice == 0 { Assume(x > 0) } else { Assume(x < 0) }
+      if choice == 1 { Assume(x .!= 1) }
+      switch choice {
+      case 2: for bound in 1...2 { Prove(x < bound) }
+      default: Prove(x .== 7)
+      }
+    }
+    let expected = [
+      Intent("a claim", guards: [x > 0], posts: [x .== 7]),
+      Intent("a claim", guards: [x < 0, x .!= 1], posts: [x .== 7]),
+      Intent("a claim", guards: [x < 0], posts: [x < 1, x < 2]),
+    ]
+    #expect(try built == expected[choice].claim())
+  }
+
   @Test func `an intent is refuted with a counterexample if a post can be violated`() throws {
     let balance = Term.int("balance")
     let amount = Term.int("amount")
