@@ -43,9 +43,7 @@ extension Claim {
     let proved = parts.filter { $0.role == .proved }.map(\.term)
     // Assert the negated conclusions: the theorem holds if no assignment satisfies them.
     let terms = assumed + [!Term.all(proved)]
-    guard !terms.contains(where: \.hasNumberOutOfRange) else {
-      throw .invalid("a number that is negative or too large for its unsigned bit vector")
-    }
+    if let mistake = Term.mistake(in: terms) { throw .invalid(mistake) }
     var lines = logic.map { ["(set-logic \($0))"] } ?? []
     lines += Term.symbols(of: terms).map(\.declaration)
     lines += terms.map { "(assert \($0.text))" }

@@ -53,10 +53,11 @@ extension Sort {
   /// example 2 as a Boolean.
   fileprivate func literal(_ value: some BinaryInteger) -> String? {
     switch self {
-    case .int, .real: value < 0 ? "(- \(value.magnitude))" : "\(value)"
-    case .bool where value == 0 || value == 1: "\(value == 1)"
-    case .bits(let width) where value >> width == 0: "(_ bv\(value) \(width))"
-    case .bool, .bits, .array: nil
+    case .int, .real, .signed, .unsigned:
+      let number = Term.number(value, self)
+      return number.mistake == nil ? number.text : nil
+    case .bool where value == 0 || value == 1: return "\(value == 1)"
+    case .bool, .array: return nil
     }
   }
 }

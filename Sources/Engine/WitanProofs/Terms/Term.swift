@@ -1,3 +1,5 @@
+import Witan
+
 /// A formula or expression, built in Swift as a plain value.
 ///
 /// ```swift
@@ -5,19 +7,25 @@
 /// let claim = try Claim("squares aren't negative") { Prove(x * x >= 0) }
 /// ```
 ///
-/// Building a term doesn't check the sorts of its operands. They are checked when a claim that
-/// contains the term is checked.
+/// Operators compute what they compute on Swift's numbers, except that bit vectors wrap around and
+/// a division by zero doesn't trap. Both operands must have the same ``Sort``, and an `Int` takes
+/// the sort of the other operand.
+///
+/// Building a term never fails. If it mixes sorts, or has a number that doesn't fit its bit vector,
+/// then building a ``Claim`` from it throws.
 public struct Term: Hashable, Sendable, CustomStringConvertible {
   indirect enum Node: Hashable, Sendable {
     case symbol(Symbol)
     /// A value in SMT-LIB syntax.
     case literal(String)
-    /// A number that its sort can't hold. No solver accepts its text.
-    case outOfRange(Int, width: UInt32)
+    /// An operation that has no meaning. No solver accepts its text.
+    case invalid(StaticName)
     /// A predefined SMT-LIB function, such as `+` or `and`, applied to operands.
     case apply(String, [Term])
     case call(Symbol, [Term])
     case quantified(String, [Symbol], Term)
+    /// A `let` that names two operands `a` and `b`, for a body that contains no symbols.
+    case shared(a: Term, b: Term, body: Term)
   }
 
   struct Symbol: Hashable, Sendable {
@@ -51,7 +59,8 @@ public struct Term: Hashable, Sendable, CustomStringConvertible {
     switch node {
     case .symbol(let symbol): symbol.spelling
     case .literal(let text): text
-    case .outOfRange(let value, let width): "|\(value) doesn't fit into \(width) bits|"
+    case .invalid(let mistake): "|\(mistake)|"
+    case .shared(let a, let b, let body): "(let ((a \(a.text)) (b \(b.text))) \(body.text))"
     case .apply(let name, let terms):
       "(\(name) \(terms.map(\.text).joined(separator: " ")))"
     case .call(let symbol, let terms):
@@ -76,7 +85,9 @@ public struct Term: Hashable, Sendable, CustomStringConvertible {
 
   private func collect(_ found: inout [Symbol], _ known: inout Set<Symbol>, bound: Set<Symbol>) {
     switch node {
-    case .literal, .outOfRange: break
+    case .literal, .invalid: break
+    case .shared(let a, let b, _):
+      for term in [a, b] { term.collect(&found, &known, bound: bound) }
     case .symbol(let symbol):
       if !bound.contains(symbol), known.insert(symbol).inserted { found.append(symbol) }
     case .apply(_, let terms):
@@ -89,14 +100,30 @@ public struct Term: Hashable, Sendable, CustomStringConvertible {
     }
   }
 
-  /// Whether this term contains a number that its sort can't hold.
-  var hasNumberOutOfRange: Bool {
+  /// The first operation in this term that has no meaning.
+  var mistake: StaticName? {
     switch node {
-    case .symbol, .literal: false
-    case .outOfRange: true
-    case .apply(_, let terms), .call(_, let terms): terms.contains(where: \.hasNumberOutOfRange)
-    case .quantified(_, _, let body): body.hasNumberOutOfRange
+    case .symbol, .literal: nil
+    case .invalid(let mistake): mistake
+    case .apply(_, let terms), .call(_, let terms): Self.mistake(in: terms)
+    case .quantified(_, _, let body): body.mistake
+    case .shared(let a, let b, let body): Self.mistake(in: [a, b, body])
     }
+  }
+
+  static func mistake(in terms: [Term]) -> StaticName? {
+    for term in terms {
+      if let mistake = term.mistake { return mistake }
+    }
+    return nil
+  }
+
+  /// This term if each operand has the corresponding sort, and otherwise an invalid term. A solver
+  /// can't make this check, because it sees no difference between signed and unsigned bit vectors.
+  func requiring(_ operands: [Term], toBe sorts: [Sort]) -> Term {
+    guard zip(operands, sorts).contains(where: { $0.sort != $1 }) else { return self }
+    return Term(
+      .invalid("mixing sorts, such as signed and unsigned, without converted(to:)"), sort)
   }
 
   var declarations: [String] { symbols.map(\.declaration) }
@@ -111,21 +138,33 @@ extension Term {
 
   public static func bool(_ name: String) -> Term { variable(name, .bool) }
 
-  public static func bits(_ name: String, width: UInt32) -> Term { variable(name, .bits(width)) }
+  public static func real(_ name: String) -> Term { variable(name, .real) }
 
-  /// A numeric literal. Bit vectors are unsigned: a claim with a number that is negative or too large
-  /// for them is refused. Otherwise `byte < 256` would mean `byte < 0`, from which anything follows.
-  public static func number(_ value: Int, _ sort: Sort = .int) -> Term {
-    let magnitude = "\(value.magnitude)"
-    switch sort {
-    case .bits(let width):
-      guard value >= 0, value >> width == 0 else {
-        return Term(.outOfRange(value, width: width), sort)
-      }
-      return Term(.literal("(_ bv\(magnitude) \(width))"), sort)
-    case .real: return Term(.literal(value < 0 ? "(- \(magnitude).0)" : "\(magnitude).0"), sort)
-    default: return Term(.literal(value < 0 ? "(- \(magnitude))" : magnitude), sort)
+  public static func signed(_ name: String, width: UInt32) -> Term {
+    variable(name, .signed(width))
+  }
+
+  public static func unsigned(_ name: String, width: UInt32) -> Term {
+    variable(name, .unsigned(width))
+  }
+
+  /// A numeric literal. For a fraction, divide a real: `Term.number(1, .real) / 10`.
+  ///
+  /// A claim with a number that doesn't fit its bit vector is refused. Otherwise `byte < 256` would
+  /// mean `byte < 0`, from which anything follows.
+  public static func number(_ value: some BinaryInteger, _ sort: Sort = .int) -> Term {
+    guard let width = sort.width else {
+      let magnitude = "\(value.magnitude)" + (sort == .real ? ".0" : "")
+      return Term(.literal(value < 0 ? "(- \(magnitude))" : magnitude), sort)
     }
+    let fits =
+      sort.isSignedBitVector
+      ? (value < 0 ? ~value : value) >> (width - 1) == 0 : value >> width == 0
+    guard fits else {
+      return Term(.invalid("a number outside the range of its bit vector"), sort)
+    }
+    let magnitude = "(_ bv\(value.magnitude) \(width))"
+    return Term(.literal(value < 0 ? "(bvneg \(magnitude))" : magnitude), sort)
   }
 
   public static let `true` = Term(.literal("true"), .bool)
@@ -153,6 +192,6 @@ public struct Function: Hashable, Sendable {
   }
 
   public func callAsFunction(_ arguments: Term...) -> Term {
-    Term(.call(symbol, arguments), symbol.result)
+    Term(.call(symbol, arguments), symbol.result).requiring(arguments, toBe: symbol.parameters)
   }
 }

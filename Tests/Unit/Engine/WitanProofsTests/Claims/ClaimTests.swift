@@ -16,16 +16,16 @@ struct ClaimTests {
   }
 
   @Test func `a claim built in Swift asserts the negated conclusion`() throws {
-    let claim = try Claim("halves", logic: "QF_LIA") {
+    let claim = try Claim("twice", logic: "QF_LIA") {
       Assume(x >= 0)
-      Prove(x / 2 <= x)
+      Prove(x <= 2 * x)
     }
     #expect(
       String(decoding: claim.script, as: UTF8.self) == """
         (set-logic QF_LIA)
         (declare-fun x () Int)
         (assert (>= x 0))
-        (assert (not (<= (div x 2) x)))
+        (assert (not (<= x (* 2 x))))
 
         """)
     #expect(Z3Solver().ruling(on: claim).isProved)

@@ -5,7 +5,7 @@ import WitanPropertyKit
 @testable import WitanProofs
 
 struct EvaluatorTests {
-  private static let bits = Sort.bits(4)
+  private static let bits = Sort.unsigned(4)
   private static let array = Sort.array(from: .int, to: .int)
   private static let variables: [(name: String, sort: Sort)] = [
     ("i", .int), ("j", .int), ("r", .real), ("v", bits),
@@ -44,10 +44,10 @@ struct EvaluatorTests {
     add(Vocabulary.unaryOfBits.union(["(_ rotate_left 5)", "(_ rotate_right 1)"]), [bits], bits)
     add(Vocabulary.binaryOfBits.union(Vocabulary.associativeOfBits), [bits, bits], bits)
     add(Vocabulary.comparisonsOfBits, [bits, bits], .bool)
-    add(["(_ extract 2 1)"], [bits], .bits(2))
-    add(["(_ sign_extend 2)", "(_ zero_extend 2)", "(_ repeat 2)"], [.bits(2)], bits)
-    add(["concat"], [.bits(2), .bits(2)], bits)
-    add(["bvcomp"], [bits, bits], .bits(1))
+    add(["(_ extract 2 1)"], [bits], .unsigned(2))
+    add(["(_ sign_extend 2)", "(_ zero_extend 2)", "(_ repeat 2)"], [.unsigned(2)], bits)
+    add(["concat"], [.unsigned(2), .unsigned(2)], bits)
+    add(["bvcomp"], [bits, bits], .unsigned(1))
     return all
   }()
 
@@ -63,7 +63,7 @@ struct EvaluatorTests {
     case .bool: return number > 0 ? .true : .false
     case .real: return Term(.literal("\(abs(number)).25"), .real)
     case .array: return Term(.apply("(as const \(array))", [.number(number % 2)]), array)
-    case .bits(let width): return .number(number & (1 << Int(width) - 1), sort)
+    case .unsigned(let width): return .number(number & (1 << Int(width) - 1), sort)
     default: return .number(number, sort)
     }
   }
@@ -103,7 +103,7 @@ struct EvaluatorTests {
     let x = Term.int("x")
     let cases: [(Term, EvaluationError)] = [
       (x / 0 > 0, .divisionByZero), (x * Int.max * Int.max > 0, .overflow),
-      (x > .int("y"), .missingValue("y")), (Term.bits("x", width: 2) > 0, .missingValue("x")),
+      (x > .int("y"), .missingValue("y")), (Term.unsigned("x", width: 2) > 0, .missingValue("x")),
       (.forAll(x, holds: x >= x), .unsupported), (x, .invalid(.mismatch("Bool", found: "Int"))),
     ]
     for (term, error) in cases { #expect(throws: error) { try term.holds(["x": 5]) } }

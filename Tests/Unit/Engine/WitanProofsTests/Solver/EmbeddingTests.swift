@@ -20,8 +20,8 @@ struct EmbeddingTests {
   }
 
   @Test func `a claim built from terms can be checked`() throws {
-    let table = Term.variable("table", .array(from: .int, to: .bits(8)))
-    let (index, value) = (Term.int("place"), Term.bits("value", width: 8))
+    let table = Term.variable("table", .array(from: .int, to: .unsigned(8)))
+    let (index, value) = (Term.int("place"), Term.unsigned("value", width: 8))
     let claim = try Claim("an array returns the value that was stored") {
       Prove(table.setting(index, to: value)[index] .== value)
     }

@@ -24,8 +24,8 @@ struct SolverTests {
       ])
     #expect(Term.int("a b").text == "|a b|")
     #expect(Term.number(-3).text == "(- 3)")
-    #expect(Term.number(15, .bits(4)).text == "(_ bv15 4)")
-    #expect((Term.bits("b", width: 4) / 3 < 2).text == "(bvult (bvudiv b (_ bv3 4)) (_ bv2 4))")
+    #expect(Term.number(15, .unsigned(4)).text == "(_ bv15 4)")
+    #expect((Term.unsigned("b", width: 4) / 3 < 2).text == "(bvult (bvudiv b (_ bv3 4)) (_ bv2 4))")
     #expect(Term.sum([]).text == "0")
     #expect(Term.all([]).text == "true")
   }
@@ -38,7 +38,7 @@ struct SolverTests {
   func `a claim is refused if a number doesn't fit its bit vector`(
     width: UInt32, number: Int, fits: Bool
   ) {
-    let word = Term.bits("word", width: width)
+    let word = Term.unsigned("word", width: width)
     let claim = try? Claim("a bound") { Assume(Term.forAll(word, holds: word < number)) }
     #expect((claim != nil) == fits)
   }
