@@ -21,6 +21,8 @@ public final class Gateway<App: ReplicatedApplication>: Sendable {
   private let bound = Mutex<Address?>(nil)
   /// The number of calls for which each address waits.
   private let waiting = Mutex<[UInt64: Int]>([:])
+  /// The number of calls that wait for a later state.
+  private let early = Atomic(0)
 
   /// The time for which a call waits for replies or for a state. Its client then repeats it.
   private static var patience: Micros { .seconds(5) }
@@ -110,6 +112,9 @@ public final class Gateway<App: ReplicatedApplication>: Sendable {
         return .text(
           "the body must be a question about rows of a public table, in CBOR", status: 400)
       }
+      // Anybody can ask for a block that never comes. Such calls must leave room for all others.
+      defer { early.subtract(1, ordering: .relaxed) }
+      guard early.add(1, ordering: .relaxed).newValue <= http.connections / 2 else { break }
       SystemClock.sleep(for: .milliseconds(25))
     }
     return .text(
