@@ -60,6 +60,7 @@ package final class Service: Sendable {
   private enum Caller: Hashable {
     case address(UInt64)
     case doorKey(Int)
+    case `operator`
   }
 
   private let configuration: ServiceConfiguration
@@ -237,7 +238,9 @@ package final class Service: Sendable {
     of request: HTTPRequest, _ body: (inout Allowance, Micros) -> Value
   ) -> Value {
     let rate = Double(max(1, configuration.rate))
-    let caller = request.doorUser.map(Caller.doorKey) ?? .address(request.sender)
+    let isOperator = request.doorUser == nil && request.authorization != nil && !isStranger(request)
+    let caller =
+      request.doorUser.map(Caller.doorKey) ?? (isOperator ? .operator : .address(request.sender))
     return allowances.withLock { allowances in
       let now = SystemClock.uptime
       if allowances.count >= Self.senderLimit, allowances[caller] == nil {

@@ -112,6 +112,16 @@ struct ServiceTests {
     #expect(status(service) { $0.sender = 1 } == 200)
   }
 
+  @Test func `strangers at the operator's address can't use up the operator's rate`() throws {
+    let service = service { configuration, _ in
+      configuration.rate = 1
+      configuration.token = Self.token
+    }
+    #expect(try call(service, "add", "[1]") == "2")
+    #expect(try call(service, "add", "[1]", token: "wrong") == "-32005")
+    #expect(try call(service, "change", token: Self.token) == "true")
+  }
+
   @Test func `a large answer uses up its caller's rate`() throws {
     let service = service { configuration, offer in
       configuration.rate = 100
