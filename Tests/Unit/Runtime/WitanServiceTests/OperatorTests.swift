@@ -221,6 +221,11 @@ private struct OperatorView {
     for text in ["no_tolerance begins", "no_tolerance has ended", "wrong_clock has ended"] {
       #expect(messages.contains { $0.hasPrefix("the alert \(text)") }, "\(text)")
     }
+    // An alert is logged when it changes, and not for as long as it fires.
+    let begins = messages.filter { $0.hasPrefix("the alert no_tolerance ") }.map {
+      $0.contains("begins")
+    }
+    #expect(zip(begins, begins.dropFirst()).allSatisfy(!=))
     guard Self.isRecording else { return }
     try (phases.map { $0.joined(separator: "\n") }.joined(separator: "\n\n") + "\n")
       .write(to: Self.file, atomically: true, encoding: .utf8)
