@@ -1,7 +1,6 @@
 /// A count of microseconds whose arithmetic never traps: the unit of the engine's timers, and of
 /// the simulator's virtual time. Applications, clients and nodes use `Duration` and ``Timestamp``.
 @frozen
-@_documentation(visibility: internal)
 public struct Micros: TypedNumber {
   public let rawValue: UInt64
 

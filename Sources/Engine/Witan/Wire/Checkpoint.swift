@@ -4,23 +4,23 @@ public struct CheckpointSummary: Hashable, Sendable, Canonical {
   /// The last executed sequence.
   public let sequence: SequenceNumber
   /// The digest of the block at that sequence.
-  package let lastBlock: Digest
+  public let lastBlock: Digest
   /// The timestamp of the last executed block.
   public let timestamp: Timestamp
   /// The root of the application's state.
-  package let applicationRoot: Digest
+  public let applicationRoot: Digest
   /// The root of the engine's part of the state: sessions, members and parameters.
-  package let systemRoot: Digest
+  public let systemRoot: Digest
   /// The epoch to which the next block belongs.
   public let epoch: Epoch
   /// The digest of the membership of `epoch`.
   public let members: Digest
   /// The later sequence at which a ``NetworkChange`` may end `epoch`, or zero if no end is planned.
-  package let plannedEnd: SequenceNumber
+  public let plannedEnd: SequenceNumber
   /// The digest of all fields above.
   public private(set) var digest = Digest.zero
 
-  package init(
+  public init(
     sequence: SequenceNumber, lastBlock: Digest, timestamp: Timestamp, applicationRoot: Digest,
     systemRoot: Digest, epoch: Epoch, members: Digest, plannedEnd: SequenceNumber = 0
   ) {
@@ -110,13 +110,12 @@ public struct CheckpointCertificate: Equatable, Sendable, Canonical {
 }
 
 /// A change of members: the last checkpoint of an epoch, and the members of the next.
-@_documentation(visibility: internal)
 public struct EpochChange: Equatable, Sendable, Canonical {
-  package let certificate: CheckpointCertificate
+  public let certificate: CheckpointCertificate
   /// The members of the next epoch. The certified state contains their digest.
   public let members: Membership
 
-  package init(certificate: CheckpointCertificate, members: Membership) {
+  public init(certificate: CheckpointCertificate, members: Membership) {
     self.certificate = certificate
     self.members = members
   }

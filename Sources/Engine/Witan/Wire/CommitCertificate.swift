@@ -1,6 +1,5 @@
 /// Shows that a block was decided: the commits of a quorum. Only the epoch's members are needed to
 /// verify it.
-@_documentation(visibility: internal)
 public struct CommitCertificate: Equatable, Sendable, Canonical {
   /// The epoch whose members signed.
   public let epoch: Epoch
@@ -9,9 +8,9 @@ public struct CommitCertificate: Equatable, Sendable, Canonical {
   public let sequence: SequenceNumber
   /// The digest of the block.
   public let digest: Digest
-  package let commits: SignatureSet
+  public let commits: SignatureSet
 
-  package init(
+  public init(
     epoch: Epoch, view: View, sequence: SequenceNumber, digest: Digest, commits: SignatureSet
   ) {
     self.epoch = epoch

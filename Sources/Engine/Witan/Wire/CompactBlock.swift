@@ -1,15 +1,14 @@
 /// A block in which requests are replaced by their digests, to save bandwidth when backups already
 /// have them from clients. A header covers only the digests of the requests, so the leader's
 /// signature for the whole block covers this form, too.
-@_documentation(visibility: internal)
 public struct CompactBlock: StatementBody {
   public let header: BlockHeader
   /// The digests of all requests, in order.
   public let digests: [Digest]
   /// The requests of the block that are sent in full. The receiver has to supply the others.
-  package let included: [Request]
+  public let included: [Request]
 
-  package init(_ block: Block, including included: [Request]) {
+  public init(_ block: Block, including included: [Request]) {
     header = block.header
     digests = block.requests.map(\.digest)
     self.included = included
@@ -41,12 +40,11 @@ public struct CompactBlock: StatementBody {
 
 /// The requests that a backup lacks to complete a compact proposal, which lists only their digests.
 /// The message's statement names the view and sequence of that proposal.
-@_documentation(visibility: internal)
 public struct MissingRequests: StatementBody {
   /// The indices of the missing requests in the block.
   public let indices: [UInt32]
 
-  package init(indices: [UInt32]) { self.indices = indices }
+  public init(indices: [UInt32]) { self.indices = indices }
 
   public func encode(to writer: inout ByteWriter) { writer.write(indices) }
 

@@ -57,7 +57,6 @@ extension Counter {
 
 /// The number of a view within an epoch. Each view has one leader.
 @frozen
-@_documentation(visibility: internal)
 public struct View: Counter {
   public let rawValue: UInt64
 

@@ -3,7 +3,6 @@
 ///
 /// Everything that a source sends is certified by members, or was asked for by its digest. A
 /// follower therefore needn't trust its sources, or even know their keys.
-@_documentation(visibility: internal)
 public struct Feed: StatementBody {
   /// Tells a source how far a follower has come. The source then sends each later block when it has
   /// executed it, up to the follower's `limit`.
@@ -14,14 +13,14 @@ public struct Feed: StatementBody {
     public var limit: SequenceNumber
     /// The latest checkpoint whose certificate the follower has.
     public var certified: SequenceNumber
-    package var knownEpoch: Epoch
+    public var knownEpoch: Epoch
     /// Whether the source must send the blocks after `received` again, even if it has sent them
     /// before. A follower sets this when it makes no progress.
-    package var isRepeated = false
+    public var isRepeated = false
     /// Whether the follower needs a state transfer, because blocks alone won't take it further.
-    package var needsState = false
+    public var needsState = false
 
-    package init(
+    public init(
       received: SequenceNumber, limit: SequenceNumber, certified: SequenceNumber = 0,
       knownEpoch: Epoch = 0
     ) {
@@ -53,7 +52,7 @@ public struct Feed: StatementBody {
   public let key: PublicKey
   public let content: Content
 
-  package init(_ content: Content, by key: PublicKey) {
+  public init(_ content: Content, by key: PublicKey) {
     self.key = key
     self.content = content
   }

@@ -2,7 +2,6 @@
 /// later view-changes, so that a new view proposes a decided block again.
 ///
 /// A replica that learned of a decision from others has no prepares to show, only commits.
-@_documentation(visibility: internal)
 public indirect enum Lock: Equatable, Sendable, Canonical {
   case prepared(PreparedCertificate)
   case committed(CommitCertificate, BlockHeader)

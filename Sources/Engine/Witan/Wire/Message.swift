@@ -31,7 +31,6 @@
 /// An unverified message between replicas. A replica only accepts verified ones.
 ///
 /// The enum is `indirect` because a message is created once and then passed on many times.
-@_documentation(visibility: internal)
 public indirect enum Message: Equatable, Sendable {
   /// The leader proposes a block.
   case prePrepare(Sealed<Block>)

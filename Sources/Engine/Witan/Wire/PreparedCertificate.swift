@@ -1,6 +1,5 @@
 /// Shows that a block was prepared: the leader's proposal and the prepares of a quorum (OSDI '99
 /// §4.2). No other block can be prepared in that view at that sequence.
-@_documentation(visibility: internal)
 public struct PreparedCertificate: Equatable, Sendable, Canonical {
   public let header: BlockHeader
   /// The epoch whose members signed.
@@ -10,9 +9,9 @@ public struct PreparedCertificate: Equatable, Sendable, Canonical {
   /// The leader's signature of its proposal.
   public let proposal: Signature
   /// The prepares of backups.
-  package let prepares: SignatureSet
+  public let prepares: SignatureSet
 
-  package init(
+  public init(
     header: BlockHeader, epoch: Epoch, view: View, proposal: Signature, prepares: SignatureSet
   ) {
     self.header = header

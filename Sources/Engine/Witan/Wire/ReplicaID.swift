@@ -12,7 +12,6 @@ public struct ReplicaID: TypedNumber {
 
 /// The index of a member in an epoch, in the order of IDs.
 @frozen
-@_documentation(visibility: internal)
 public struct Seat: Hashable, Comparable, Sendable, CustomStringConvertible {
   public let index: Int
 

@@ -1,5 +1,4 @@
 /// The reason why a request or query was refused. The raw values are part of the encoding.
-@_documentation(visibility: internal)
 public enum Refusal: UInt8, CaseIterable, Sendable, CustomStringConvertible {
   /// The replica's queues, or the client's share of them, are full. Try again later.
   case busy = 1
@@ -50,7 +49,6 @@ public enum Refusal: UInt8, CaseIterable, Sendable, CustomStringConvertible {
 }
 
 /// The outcome of a request or query.
-@_documentation(visibility: internal)
 public enum Outcome: Hashable, Sendable, Canonical {
   /// The request or query was executed, with this result.
   case result([UInt8])
@@ -98,7 +96,6 @@ public enum Outcome: Hashable, Sendable, Canonical {
 /// Merkle tree with a leaf for each reply, and each reply contains its path. The statement names
 /// the sequence at which the request was executed or, for a refusal that wasn't ordered, the last
 /// sequence that the replica has executed.
-@_documentation(visibility: internal)
 public struct Reply: Equatable, Sendable {
   public let signed: SignedStatement
   public let body: ReplyBody
@@ -168,7 +165,6 @@ extension Reply: Canonical {
 }
 
 /// The content of a reply. For an executed request, it is the same from every correct replica.
-@_documentation(visibility: internal)
 public struct ReplyBody: Canonical, Hashable {
   public let client: PublicKey
   public let number: UInt64
@@ -242,30 +238,28 @@ public struct ReplyBody: Canonical, Hashable {
 
 /// A replica's signed answer to a query. The statement names the sequence of the state from which
 /// the answer was read.
-@_documentation(visibility: internal)
 public typealias Answer = Sealed<AnswerBody>
 
-@_documentation(visibility: internal)
 public struct AnswerBody: StatementBody {
   /// The Merkle proof of a certified read.
-  package struct Certification: Equatable, Sendable, Canonical {
+  public struct Certification: Equatable, Sendable, Canonical {
     /// The stable checkpoint that contains the application's root.
-    package let certificate: CheckpointCertificate
+    public let certificate: CheckpointCertificate
     /// The application's proof of the result against the root in `certificate`. It is never empty.
-    package let proof: [UInt8]
+    public let proof: [UInt8]
 
-    package init(certificate: CheckpointCertificate, proof: [UInt8]) {
+    public init(certificate: CheckpointCertificate, proof: [UInt8]) {
       self.certificate = certificate
       self.proof = proof
     }
 
-    package func encode(to writer: inout ByteWriter) {
+    public func encode(to writer: inout ByteWriter) {
       writer.write(certificate)
       writer.write(bytes: proof)
     }
 
     /// Throws if the proof is empty.
-    package init(from reader: inout ByteReader) throws(FormatError) {
+    public init(from reader: inout ByteReader) throws(FormatError) {
       certificate = try CheckpointCertificate(from: &reader)
       proof = try reader.readBytes("bytes of a proof", limit: Bounds.queryBytes)
       guard !proof.isEmpty else { throw .invalid("proof of an answer") }
@@ -280,11 +274,11 @@ public struct AnswerBody: StatementBody {
   /// For a certified read, the epoch changes after the latest epoch that the client knows, up to
   /// `Bounds.lineage` of them. Even a refusal includes them, because the client needs them to
   /// verify the answer's signature.
-  package let lineage: [EpochChange]
+  public let lineage: [EpochChange]
   /// The Merkle proof of a certified read. Nil for a refusal.
-  package let certification: Certification?
+  public let certification: Certification?
 
-  package init(
+  public init(
     client: PublicKey, query: Digest, outcome: Outcome, lineage: [EpochChange] = [],
     certification: Certification? = nil
   ) {

@@ -1,6 +1,5 @@
 /// The part of a message after its signed statement. The statement contains the body's
 /// `statementDigest`, so the signature covers the body, too.
-@_documentation(visibility: internal)
 public protocol StatementBody: Canonical, Equatable {
   var statementDigest: Digest { get }
 }
@@ -10,7 +9,6 @@ extension StatementBody {
 }
 
 /// A signed statement with its body. Decoding checks that the statement contains the body's digest.
-@_documentation(visibility: internal)
 public struct Sealed<Body: StatementBody>: Equatable, Sendable {
   public let signed: SignedStatement
   public let body: Body

@@ -1,6 +1,5 @@
 /// A set of seats (members' indices in an epoch) as a bitset. The first 64 bits are stored inline,
 /// so that small networks need no heap storage.
-@_documentation(visibility: internal)
 public struct SeatSet: Sendable {
   private var low: UInt64 = 0
   private var high: [UInt64] = []

@@ -1,11 +1,10 @@
 /// The signatures of several members for the same statement.
-@_documentation(visibility: internal)
 public struct SignatureSet: Equatable, Sendable, Canonical {
   public let seats: SeatSet
   /// The signatures, in ascending order of their signers' seats.
   public let signatures: [Signature]
 
-  package init(seats: SeatSet, signatures: [Signature]) {
+  public init(seats: SeatSet, signatures: [Signature]) {
     self.seats = seats
     self.signatures = signatures
   }

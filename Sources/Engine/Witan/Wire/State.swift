@@ -1,14 +1,13 @@
 /// A request during a state transfer. It asks for pages of the state at the statement's sequence
 /// or, without pages, for a `Manifest` with the receiver's latest stable checkpoint.
-@_documentation(visibility: internal)
 public struct StateQuery: StatementBody {
   /// The digests of the wanted pages, or an empty list to ask for a `Manifest`.
   public let pages: [Digest]
   /// The last epoch whose members the sender knows. A `Manifest` in answer contains the epoch
   /// changes after that epoch.
-  package let knownEpoch: Epoch
+  public let knownEpoch: Epoch
 
-  package init(pages: [Digest] = [], knownEpoch: Epoch) {
+  public init(pages: [Digest] = [], knownEpoch: Epoch) {
     self.pages = pages
     self.knownEpoch = knownEpoch
   }
@@ -25,15 +24,14 @@ public struct StateQuery: StatementBody {
 }
 
 /// A certified checkpoint, and the epoch changes that lead to its members.
-@_documentation(visibility: internal)
 public struct Manifest: StatementBody {
   /// The epoch changes after the latest epoch that the receiver knows, up to `Bounds.lineage` of
   /// them. A receiver that needs more asks again.
   public let lineage: [EpochChange]
   /// The checkpoint, or nil if the receiver first has to follow more epoch changes.
-  package let certificate: CheckpointCertificate?
+  public let certificate: CheckpointCertificate?
 
-  package init(lineage: [EpochChange], certificate: CheckpointCertificate?) {
+  public init(lineage: [EpochChange], certificate: CheckpointCertificate?) {
     self.lineage = lineage
     self.certificate = certificate
   }
@@ -52,13 +50,12 @@ public struct Manifest: StatementBody {
 /// The answer to a `StateQuery` for pages: the wanted pages that the sender has, up to about
 /// `Bounds.chunkBytes`. The pages need no Merkle proof, because the receiver asked for them by
 /// their digests.
-@_documentation(visibility: internal)
 public struct StateChunk: StatementBody {
   /// The digest of the `StateQuery` that this answers.
   public let query: Digest
   public let pages: [Page]
 
-  package init(query: Digest, pages: [Page]) {
+  public init(query: Digest, pages: [Page]) {
     self.query = query
     self.pages = pages
   }

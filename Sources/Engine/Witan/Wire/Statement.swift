@@ -1,5 +1,4 @@
 /// The kind of a signed statement. The raw values are part of the encoding.
-@_documentation(visibility: internal)
 public enum StatementKind: UInt8, CaseIterable, Sendable {
   /// The leader proposes a block: ⟨PRE-PREPARE, v, n, d⟩ (OSDI '99 §4.2).
   case prePrepare = 1
@@ -46,7 +45,6 @@ public enum StatementKind: UInt8, CaseIterable, Sendable {
 
 /// The signed part of a message: its kind, view and sequence, and a digest of the rest.
 @frozen
-@_documentation(visibility: internal)
 public struct Statement: Hashable, Sendable {
   public let kind: StatementKind
   /// The epoch in whose membership the receiver looks up the signer's key.
@@ -111,7 +109,6 @@ public struct Statement: Hashable, Sendable {
 
 /// A statement with its signer and signature. A vote consists of only this.
 @frozen
-@_documentation(visibility: internal)
 public struct SignedStatement: Equatable, Sendable {
   public let statement: Statement
   public let signer: ReplicaID
@@ -120,7 +117,7 @@ public struct SignedStatement: Equatable, Sendable {
 
   /// Creates a signed statement from its parts. The signature isn't checked.
   @inlinable
-  package init(statement: Statement, signer: ReplicaID, signature: Signature) {
+  public init(statement: Statement, signer: ReplicaID, signature: Signature) {
     self.statement = statement
     self.signer = signer
     self.signature = signature

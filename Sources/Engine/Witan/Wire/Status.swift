@@ -1,10 +1,9 @@
 /// Tells peers how far a replica has come, so that they can retransmit what it lacks (TOCS §5.2). A
 /// replica sends it when it waits for something, and occasionally otherwise. The statement names
 /// the sender's epoch, its view, and the last sequence that it has executed.
-@_documentation(visibility: internal)
 public typealias Status = Sealed<StatusBody>
 
-@_documentation(visibility: internal)
+/// What a replica says about itself in a ``Status``.
 public struct StatusBody: StatementBody {
   /// Whether a replica takes part in agreement normally, or what keeps it from that.
   public enum Standing: UInt8, Sendable {
@@ -17,9 +16,9 @@ public struct StatusBody: StatementBody {
     case rejoining
   }
 
-  package let standing: Standing
+  public let standing: Standing
   /// Whether the sender is in a view change, and waits for the statement's view to open.
-  package let isChangingView: Bool
+  public let isChangingView: Bool
   /// The sequence of the sender's last stable checkpoint.
   public let stable: SequenceNumber
   /// A bitmap of what the sender already has, so that peers needn't send it again. In an open view,
@@ -29,19 +28,19 @@ public struct StatusBody: StatementBody {
   public let held: UInt64
   /// In a large network, a status goes only to some members with consecutive seats (indices). This
   /// is the first of those seats.
-  package let firstSeat: UInt32
+  public let firstSeat: UInt32
   /// The number of members, counted from `firstSeat`, that should send the blocks that the sender
   /// lacks. It is zero while the sender makes progress, and peers then don't repeat their prepares
   /// and commits either.
-  package let helpers: UInt8
-  package let probe: Probe
+  public let helpers: UInt8
+  public let probe: Probe
   /// The sender's time of day. It is used only for health reports.
   public let time: Timestamp
   /// The members from which the sender hasn't heard for a while, up to `unheardLimit` of them. They
   /// are used for health reports, and to skip the views of silent leaders.
-  package var unheard: [ReplicaID]
+  public var unheard: [ReplicaID]
 
-  package init(
+  public init(
     isChangingView: Bool, stable: SequenceNumber, held: UInt64, firstSeat: UInt32 = 0,
     helpers: UInt8 = 1, probe: Probe = Probe(), standing: Standing = .voting, time: Timestamp = 0,
     unheard: [ReplicaID] = []
@@ -100,18 +99,19 @@ public struct StatusBody: StatementBody {
 
 /// The part of a status that its receiver echoes in a status of its own. The asking replica uses
 /// the echo to measure the round trip, and to recognise a fresh answer.
-package struct Probe: Equatable, Sendable {
+@_documentation(visibility: internal)
+public struct Probe: Equatable, Sendable {
   /// Identifies the present start of the asking replica, so that it can ignore answers to probes
   /// from before a restart.
-  package let nonce: UInt64
+  public let nonce: UInt64
   /// The time of the question, on the monotonic clock of the replica that asks.
-  package let sentAt: Micros
+  public let sentAt: Micros
   /// Whether the status only answers a probe, and asks for nothing.
-  package var isAnswer: Bool
+  public var isAnswer: Bool
 
-  package init() { self.init(nonce: 0, sentAt: 0) }
+  public init() { self.init(nonce: 0, sentAt: 0) }
 
-  package init(nonce: UInt64, sentAt: Micros, isAnswer: Bool = false) {
+  public init(nonce: UInt64, sentAt: Micros, isAnswer: Bool = false) {
     self.nonce = nonce
     self.sentAt = sentAt
     self.isAnswer = isAnswer
@@ -119,13 +119,12 @@ package struct Probe: Equatable, Sendable {
 }
 
 /// A decided block with its certificate.
-@_documentation(visibility: internal)
 public struct Decision: StatementBody {
-  package let certificate: CommitCertificate
+  public let certificate: CommitCertificate
   public let block: Block
 
   /// Pairs a certificate with a block. Neither is verified.
-  package init(certificate: CommitCertificate, block: Block) {
+  public init(certificate: CommitCertificate, block: Block) {
     self.certificate = certificate
     self.block = block
   }

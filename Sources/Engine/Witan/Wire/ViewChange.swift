@@ -1,20 +1,18 @@
 /// ⟨VIEW-CHANGE, v+1, n, C, P, i⟩ (OSDI '99 §4.4): a replica leaves its view, and shows the
 /// checkpoint and the certificates that the next view must respect.
-@_documentation(visibility: internal)
 public typealias ViewChange = Sealed<ViewChangeBody>
 
 /// The stable checkpoint (C) of a replica that leaves a view, and its locks (P): the prepared or
 /// commit certificates for the blocks after that checkpoint.
-@_documentation(visibility: internal)
 public struct ViewChangeBody: StatementBody {
   /// The last stable checkpoint that the replica knows, or nil for the genesis.
   public let stable: CheckpointCertificate?
   /// All locks (prepared or commit certificates) of the replica from the checkpoint on, without
   /// gaps. Replicas commit in order, so the locks cover every block that the replica committed to,
   /// and all earlier ones (see `Documentation/Reference/Consensus.md`).
-  package let locks: [Lock]
+  public let locks: [Lock]
 
-  package init(stable: CheckpointCertificate?, locks: [Lock]) {
+  public init(stable: CheckpointCertificate?, locks: [Lock]) {
     self.stable = stable
     self.locks = locks
   }
@@ -32,7 +30,6 @@ public struct ViewChangeBody: StatementBody {
 
 /// ⟨NEW-VIEW, v+1, V, O⟩ (OSDI '99 §4.4): the view-changes of a quorum, and the resulting
 /// proposals.
-@_documentation(visibility: internal)
 public typealias NewView = Sealed<NewViewBody>
 
 /// The names of a quorum's view-changes (V), and the leader's signatures for the resulting
@@ -41,7 +38,6 @@ public typealias NewView = Sealed<NewViewBody>
 /// The view-changes themselves aren't included: their signers have sent them to all members, and a
 /// replica asks for missing ones (TOCS '02 §4.5). Their signatures are included, so that a new-view
 /// alone proves that a quorum has left the earlier views.
-@_documentation(visibility: internal)
 public struct NewViewBody: StatementBody {
   /// The signed statements of the view-changes.
   public let viewChanges: [SignedStatement]
@@ -49,7 +45,7 @@ public struct NewViewBody: StatementBody {
   /// aren't named, because every backup computes the selection.
   public let proposals: [Signature]
 
-  package init(viewChanges: [SignedStatement], proposals: [Signature]) {
+  public init(viewChanges: [SignedStatement], proposals: [Signature]) {
     self.viewChanges = viewChanges
     self.proposals = proposals
   }
@@ -69,34 +65,33 @@ public struct NewViewBody: StatementBody {
 
 /// Asks for view-changes that a new-view names, but that the sender lacks. The statement names
 /// their view. Each view-change is sent back in a message of its own.
-@_documentation(visibility: internal)
 public struct ViewChangeQuery: StatementBody {
   /// Identifies one view-change among those for the statement's view.
-  package struct Name: Hashable, Sendable, Canonical {
-    package let signer: ReplicaID
+  public struct Name: Hashable, Sendable, Canonical {
+    public let signer: ReplicaID
     /// The digest in the view-change's signed statement.
-    package let digest: Digest
+    public let digest: Digest
 
-    package init(signer: ReplicaID, digest: Digest) {
+    public init(signer: ReplicaID, digest: Digest) {
       self.signer = signer
       self.digest = digest
     }
 
     static let encodedSize = 4 + Digest.byteCount
 
-    package func encode(to writer: inout ByteWriter) {
+    public func encode(to writer: inout ByteWriter) {
       writer.write(signer)
       writer.write(digest)
     }
 
-    package init(from reader: inout ByteReader) throws(FormatError) {
+    public init(from reader: inout ByteReader) throws(FormatError) {
       try self.init(signer: reader.read(), digest: reader.read())
     }
   }
 
-  package let wanted: [Name]
+  public let wanted: [Name]
 
-  package init(wanted: [Name]) { self.wanted = wanted }
+  public init(wanted: [Name]) { self.wanted = wanted }
 
   public func encode(to writer: inout ByteWriter) { writer.write(wanted) }
 

@@ -64,11 +64,22 @@ extension AdversaryContext {
   }
 
   /// Signs a different body with the kind, epoch, view and sequence number of `sealed`.
-  func reseal<Body>(_ sealed: Sealed<some StatementBody>, _ body: Body) -> Sealed<Body>? {
+  public func reseal<Body>(_ sealed: Sealed<some StatementBody>, _ body: Body) -> Sealed<Body>? {
     let statement = sealed.statement
     return seal(
       statement.kind, body, epoch: statement.epoch, view: statement.view,
       sequence: statement.sequence)
+  }
+
+  /// Signs a different body with the epoch, view and sequence number of a reply.
+  public func reseal(_ reply: Reply, _ body: ReplyBody) -> Reply? {
+    let statement = reply.statement
+    return signer(of: id).flatMap {
+      Reply.signed(
+        [body], epoch: statement.epoch, view: statement.view, sequence: statement.sequence, by: id,
+        with: $0, chain: chain
+      ).first
+    }
   }
 }
 
