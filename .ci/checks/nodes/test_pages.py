@@ -236,6 +236,11 @@ class Pages(unittest.TestCase):
         self.inspect("fork")
         self.button("First violation").click()
         self.inspect("fork-round")
+        expect(page.get_by_text(re.compile(r"What happened at #\d+"))).to_be_visible()
+        at_violation = self.rows("Replicas at the playhead").all_text_contents()
+        page.get_by_role("button", name=re.compile(r"view \d+: .* proposed")).first.click()
+        expect(self.rows("Replicas at the playhead")).not_to_have_text(at_violation)
+        expect(page.get_by_text(re.compile(r"What happened at #\d+"))).to_be_visible()
 
     def test_step_play_and_share_a_moment(self):
         page = self.dashboard()

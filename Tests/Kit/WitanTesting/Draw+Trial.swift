@@ -3,11 +3,17 @@ import WitanEvents
 
 extension Draw {
   /// Draws a scenario, and runs it under all checkers. A violation fails the property, whose report then has
-  /// the shrunk scenario as text.
+  /// the shrunk scenario as text, and the story of the failure.
+  ///
+  /// By default, a replica's first deviation from the design ends the run. To learn whether a change to the
+  /// protocol does harm, seek a kind such as `.fork` or `.liveness`, here or with the variable `WITAN_KIND`.
   @discardableResult
-  public mutating func requireNoViolation(in scenarios: Generator<Scenario>) throws -> Trial {
-    let scenario = try self(scenarios)
-    let result = try Trial(of: scenario, endsIfUnsafe: true)
+  public mutating func requireNoViolation(
+    in scenarios: Generator<Scenario>, seeking kind: Violation.Kind? = nil
+  ) throws -> Trial {
+    let kind = try kind ?? .chosenByEnvironment()
+    let scenario = try self("scenario for `witan replay`", scenarios)
+    let result = try Trial(of: scenario, seeking: kind, endsIfUnsafe: true)
     guard let violation = result.verdict else { return result }
     var shrunk = scenario
     shrinkLastValue { mayContinue in
@@ -17,13 +23,12 @@ extension Draw {
       }
       shrinker.shrink()
       shrunk = shrinker.best
-      return (
-        "scenario, for `witan replay` or `Scenario(parsing:in:)`:\n\(shrunk)", shrinker.attempts,
-        shrinker.isFinished
-      )
+      // The comment tells a replay which kind of violation to look for.
+      if kind != nil { shrunk.story = [violation.kind.commentOfSearch] }
+      return (shrunk, shrinker.attempts, shrinker.isFinished)
     }
     guard isExplaining else { throw PropertyError(violation) }
-    try trial(of: shrunk, checkers: { _ in [] }) { trial in
+    try trial(of: shrunk, seeking: violation.kind, checkers: { _ in [] }) { trial in
       throw PropertyError(trial.violations.first { $0.kind == violation.kind } ?? violation)
     }
     return result
@@ -31,10 +36,13 @@ extension Draw {
 
   /// Runs a scenario and passes the result to `judge`. If that throws, the report names the command that shows the run.
   func trial(
-    of scenario: Scenario, checkers: (CheckerContext) -> [any Checker],
+    of scenario: Scenario, seeking kind: Violation.Kind? = nil,
+    checkers: (CheckerContext) -> [any Checker],
     judge: (Trial) throws -> Void
   ) throws {
-    let trial = try Trial(of: scenario, isRecorded: isExplaining, checkers: checkers)
+    let trial = try Trial(
+      of: scenario, seeking: kind ?? .chosenByEnvironment(), isRecorded: isExplaining,
+      checkers: checkers)
     do { try judge(trial) } catch {
       guard isExplaining else { throw error }
       var run = trial.run
@@ -50,7 +58,24 @@ extension Draw {
 }
 
 extension PropertyError {
-  init(_ violation: Violation) { self.init(check: violation.kind.rawValue, violation.description) }
+  init(_ violation: Violation) {
+    let advice = violation.advice { "WITAN_KIND=\($0.rawValue)" }.map { "\n\($0)" }
+    self.init(check: violation.kind.rawValue, violation.report + (advice ?? ""))
+  }
+}
+
+extension Violation.Kind {
+  /// The kind that `WITAN_KIND` names; nil if it isn't set.
+  static func chosenByEnvironment() throws -> Self? {
+    guard let name = getenv("WITAN_KIND").map({ String(cString: $0) }), !name.isEmpty else {
+      return nil
+    }
+    guard let kind = Self(rawValue: name) else {
+      throw PropertyError(
+        check: "WITAN_KIND", "WITAN_KIND=\(name) is invalid; give a kind like fork or liveness")
+    }
+    return kind
+  }
 }
 
 extension [WitanEvents.Event] {

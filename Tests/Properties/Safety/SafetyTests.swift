@@ -41,8 +41,8 @@ import WitanProofs
       // A case with ten replicas costs six times as much as one with four.
       let replicas = try draw("replicas", .frequency((3, .constant(4)), (1, .evenly(in: 5...10))))
       let trial = try draw.requireNoViolation(in: .scenarios(.byzantine, replicas: replicas))
-      let convicted = Set(trial.run.evidence.map(\.culprit))
-      #expect(convicted.isSubset(of: trial.run.culprits.map(\.name)))
+      let convicted = Set(trial.evidence.map(\.culprit))
+      #expect(convicted.isSubset(of: trial.byzantine))
 
       draw.coverFaults(of: trial)
       draw.cover(atLeast: 0.04, "a replica was convicted", when: !convicted.isEmpty)
@@ -52,7 +52,7 @@ import WitanProofs
   @Test(.cases(12)) func `the members of the reference consortium agree`() {
     property { draw in
       let trial = try draw.requireNoViolation(in: .scenarios(.consortium))
-      #expect(Set(trial.run.evidence.map(\.culprit)).isSubset(of: trial.run.culprits.map(\.name)))
+      #expect(Set(trial.evidence.map(\.culprit)).isSubset(of: trial.byzantine))
       draw.cover(
         atLeast: 0.2, "a Byzantine replica acted", when: trial.reached.contains(.byzantineAct))
     }

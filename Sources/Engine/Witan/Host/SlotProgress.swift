@@ -12,6 +12,8 @@ package struct SlotProgress: Sendable {
   package let prepares: [ReplicaID]
   package let commits: [ReplicaID]
   package let lockedIn: View?
+  /// Whether the replica has only the header of the proposed block.
+  package let lacksBlock: Bool
 }
 
 extension Replica {
@@ -20,6 +22,15 @@ extension Replica {
     window.sequences.map { SequenceNumber($0) }.filter(window.contains).map(progressReport(at:))
       .filter { $0.block != nil || !$0.prepares.isEmpty || !$0.commits.isEmpty }
   }
+
+  /// The view for which each member has last asked, as far as this replica has heard.
+  package var askedViews: [(member: ReplicaID, view: View)] {
+    members.members.indices.compactMap { viewChanges[Seat($0)] }
+      .map { ($0.signer, $0.statement.view) }
+  }
+
+  /// The number of view-changes that a received new-view names, and that this replica lacks.
+  package var missingViewChanges: Int { viewChanges.awaited?.missingCount ?? 0 }
 
   private func progressReport(at sequence: SequenceNumber) -> SlotProgress {
     let slot = window[sequence]
@@ -34,7 +45,8 @@ extension Replica {
     }
     return SlotProgress(
       sequence: sequence, stage: sequence <= executed ? .executed : slot.stage, block: block,
-      prepares: prepares.sorted(), commits: voters(slot.commits), lockedIn: slot.lock?.view)
+      prepares: prepares.sorted(), commits: voters(slot.commits), lockedIn: slot.lock?.view,
+      lacksBlock: slot.proposal != nil && slot.proposedBlock == nil)
   }
 }
 

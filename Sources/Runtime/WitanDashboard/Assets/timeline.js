@@ -1,5 +1,5 @@
 // The timeline of a cluster with its controls: in the dashboard, in Watch and in reports.
-import { capital, duration, fill, h } from './dom.js'
+import { duration, fill, h } from './dom.js'
 import { blockColour, clock, Drawing } from './timeline-canvas.js'
 import { after, History, isArrival, namesBlock, shortDigest } from './timeline-model.js'
 
@@ -7,7 +7,7 @@ import { after, History, isArrival, namesBlock, shortDigest } from './timeline-m
 function related(history, item) {
   const decisions = () => history.rows.filter(row => row.kind == 'DECIDED' && row.block == item.block)
   if (item.kind == 'WAIT') return ['Causes', history.causes(item.time, item.until), 'No fault occurs meanwhile.']
-  if (item.kind == 'VIOLATION') return ['How it came about', history.causes(0, history.end).concat(decisions()).sort((a, b) => a.time - b.time), 'No fault was injected.']
+  if (item.kind == 'VIOLATION') return [item.heading ?? '', item.story.map(line => ({ ...line, kind: 'STORY' }))]
   if (item.kind == 'MESSAGE_RECEIVED') return [`What ${history.name(item.actor)} does next`, history.effects(item), 'Nothing, until its next input.']
   return item.kind == 'DECIDED' ? ['All decisions of this block', decisions()] : ['', []]
 }
@@ -106,8 +106,9 @@ export function timeline({ tools } = {}) {
     change({ from: 0, to: Infinity, ...history.isLive && { at: history.end } }, true)
   }
 
-  /** Selects an item. For a wait, a block or a violation, zooms to its round. */
+  /** Selects an item. For a wait, a block or a violation, zooms to its round. A line of a story only moves the playhead. */
   function open(picked) {
+    if (picked.kind == 'STORY') return moveTo(picked.time)
     if (!['WAIT', 'DECIDED', 'VIOLATION'].includes(picked.kind)) return moveTo(picked.time, { picked })
     const [from, to] = picked.kind == 'WAIT' ? [picked.time, picked.until] : history.roundOf(picked)
     const margin = (to - from) * .12 || 500_000
@@ -117,9 +118,9 @@ export function timeline({ tools } = {}) {
   function explain(item) {
     const [heading, rows, none] = item ? related(history, item) : ['Faults and view changes', history.causes(history.start, history.end), 'None.']
     const hadFocus = details.contains(document.activeElement)
-    fill(details, item && h('p', {}, h('strong', {}, item.kind == 'VIOLATION' ? capital(item.words) : history.describe(item))),
+    fill(details, item && h('p', {}, h('strong', {}, item.kind == 'VIOLATION' ? item.words : history.describe(item))),
       item && isArrival(item) && h('p', {}, contentOf(item, history)), h('p.hint', {}, heading),
-      rows.length ? rows.slice(0, 40).map(row => button([h('time', {}, clock(row.time, history, 1000)), history.describe(row)], null, () => open(row))) : none)
+      rows.length ? rows.slice(0, 40).map(row => button([h('time', {}, clock(row.time, history, 1000)), row.kind == 'STORY' ? row.words : history.describe(row)], null, () => open(row))) : none)
     if (hadFocus) canvas.focus({ preventScroll: true })
   }
 

@@ -83,7 +83,8 @@ public enum ClusterEvent: Hashable, Sendable, Codable {
   case simulationStart(machines: UInt64)
   case simulationEnd(events: UInt64)
   case violationFound(
-    sequence: SequenceNumber?, microsecond: Micros, guarantee: Guarantee, text: String)
+    sequence: SequenceNumber?, microsecond: Micros, guarantee: Guarantee, text: String,
+    story: FailureStory?)
   case runJudged(violations: UInt64)
   case scenarioRun(exceedsFaultBound: Bool, scenario: String)
 }
@@ -152,7 +153,7 @@ extension ClusterEvent {
     case .askingEnded(_, let block): (.askingEnded, block, .noNode)
     case .simulationStart: (.simulationStart, nil, .noNode)
     case .simulationEnd: (.simulationEnd, nil, .noNode)
-    case .violationFound(let block, _, _, _): (.violationFound, block, .noNode)
+    case .violationFound(let block, _, _, _, _): (.violationFound, block, .noNode)
     case .runJudged: (.runJudged, nil, .noNode)
     case .scenarioRun: (.scenarioRun, nil, .noNode)
     }

@@ -14,23 +14,24 @@ extension Evidence {
   package var words: String {
     switch self {
     case .conflict(let first, let second):
-      "signed two conflicting messages: \(first.statement.words), and \(second.statement.words)"
+      "signed two conflicting messages: \(first.statement.words(beside: second.statement)), "
+        + "and \(second.statement.words(beside: first.statement))"
     case .omission(let commit, let viewChange):
       "committed to \(commit.statement.digest.short) at #\(commit.statement.sequence) in view "
         + "\(commit.statement.view), but left it out of its view-change for view \(viewChange.statement.view)"
     case .overstay(let vote, _, let state):
-      "signed \(vote.statement.words) after its membership had ended at #\(state.sequence)"
+      "signed \(vote.statement.words()) after its membership had ended at #\(state.sequence)"
     }
   }
 }
 
 extension Statement {
-  fileprivate var words: String {
-    switch kind {
-    case .prePrepare, .prepare, .commit:
-      "\(kind.name) \(digest.short) at #\(sequence) in view \(view)"
-    case .checkpoint: "checkpoint \(digest.short) at #\(sequence)"
-    default: "\(kind.name) \(digest.short) for view \(view)"
+  fileprivate func words(beside other: Statement? = nil) -> String {
+    let name = digest.short(among: [other?.digest ?? digest])
+    return switch kind {
+    case .prePrepare, .prepare, .commit: "\(kind.name) \(name) at #\(sequence) in view \(view)"
+    case .checkpoint: "checkpoint \(name) at #\(sequence)"
+    default: "\(kind.name) \(name) for view \(view)"
     }
   }
 }

@@ -112,6 +112,10 @@ package struct ClusterTimeline: EventView {
       [
         "time": .unsigned($0.time.rawValue), "actor": .count($0.node.rawValue),
         "block": .unsigned($0.block?.rawValue ?? 0), "words": .string($0.text),
+        "heading": .optional($0.story?.heading, JSON.string),
+        "story": .list($0.story?.lines ?? []) {
+          ["time": .unsigned($0.time.rawValue), "words": .string($0.words)]
+        },
       ]
     }
     return [

@@ -8,11 +8,12 @@ package struct RecordedJudgement: EventView {
     package let block: SequenceNumber?
     package let guarantee: Guarantee
     package let text: String
+    package let story: FailureStory?
   }
 
   package static let sources: EventKinds = [.violationFound, .runJudged, .scenarioRun]
 
-  /// Those of safety come first.
+  /// The verdict comes first.
   package private(set) var violations: [Finding] = []
   package private(set) var scenario: String?
   /// False for a run that is unfinished, and for a node.
@@ -23,10 +24,12 @@ package struct RecordedJudgement: EventView {
 
   package mutating func add(_ event: Event) {
     switch event.content {
-    case .violationFound(let block, let time, let guarantee, let text)
+    case .violationFound(let block, let time, let guarantee, let text, let story)
     where violations.count < 2_000:
       violations.append(
-        Finding(time: time, node: event.actor, block: block, guarantee: guarantee, text: text))
+        Finding(
+          time: time, node: event.actor, block: block, guarantee: guarantee, text: text,
+          story: story))
     case .runJudged: isJudged = true
     case .scenarioRun(let exceeds, let text):
       exceedsFaultBound = exceeds

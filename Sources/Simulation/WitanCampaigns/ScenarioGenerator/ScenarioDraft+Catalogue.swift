@@ -69,6 +69,7 @@ extension ScenarioDraft {
       guard let custom = draw.pick(catalogue.adversaries), draw.chance(0.5) else { continue }
       scenario.adversaries[index].adversary = custom.name
       scenario.adversaries[index].custom = custom
+      scenario.adversaries[index].tactic = nil
     }
   }
 }

@@ -22,6 +22,7 @@ package enum CampaignCommand {
     var hasDetails = false
     var isDry = false
     var isFree = false
+    var kind: Violation.Kind?
     /// The goal of a search.
     var goal: StrategySearch.Goal?
     var replicas: Int?
@@ -63,6 +64,9 @@ package enum CampaignCommand {
       "profile", \.profile, .oneOf(placeholder: "NAME"),
       "focus of the scenarios: \(Profile.allCases.map(\.rawValue).listed(by: "or"))"),
     .option(
+      "kind", \.kind, .oneOf(placeholder: "KIND"),
+      "violation to look for, like fork or liveness, running on after deviations from the design"),
+    .option(
       "out", \.out, .file, "file that records the results; repeat the command to resume from it"),
     .processorTime(\.processorTime),
     .flag(
@@ -94,6 +98,9 @@ package enum CampaignCommand {
         Example(
           "witan campaign --profile byzantine --for 60m --out night.jsonl",
           "runs Byzantine scenarios for an hour; repeat the command to resume"),
+        Example(
+          "witan campaign --kind fork --count 500",
+          "tests whether a change to the protocol lets correct replicas disagree"),
         Example(
           "witan campaign --profile canary --count 200",
           "tests that the checkers find violations beyond the fault bound"),

@@ -12,6 +12,8 @@ struct CampaignPlan: Hashable, Sendable {
   var shard = Shard()
   /// Whether work takes no time in any scenario.
   var isFree = false
+  /// The kind of violation to look for, despite deviations. By default the first one ends a run.
+  var kind: Violation.Kind?
 
   /// The seed of the scenario with this index in the shard.
   func seed(at index: UInt64) -> UInt64 { seed &+ (shard.index - 1) &+ index &* shard.count }
@@ -25,11 +27,11 @@ struct CampaignPlan: Hashable, Sendable {
     return scenario
   }
 
-  /// The constraints, by the names of their options.
+  /// The constraints and the kind, by the names of their options.
   var constraints: [(name: String, value: String)] {
     [
       ("replicas", space.replicas?.description), ("faulty", space.faulty?.description),
-      ("loss", space.loss.map(ValueKind.probabilities.format)),
+      ("loss", space.loss.map(ValueKind.probabilities.format)), ("kind", kind?.rawValue),
     ].compactMap { name, value in value.map { (name, $0) } }
   }
 

@@ -26,6 +26,7 @@ struct CampaignRecord: Hashable, Sendable {
   let isSafe: Bool
   let isLive: Bool
   let isBounded: Bool
+  let hasIgnoredDeviation: Bool
   let longestWait: Micros
   let failure: CampaignFailure?
 
@@ -37,13 +38,14 @@ struct CampaignRecord: Hashable, Sendable {
     self.seed = seed
     replicas = scenario.replicas
     drawn = scenario.features.map(\.rawValue) + scenario.cast
-    let result = try pool.run(scenario)
+    let result = try pool.run(scenario, seeking: plan.kind)
     reached = result.reached
     decided = result.decided
     events = result.events
     isSafe = result.violations.keep(.safety)
     isLive = result.violations.keep(.liveness)
     isBounded = result.violations.keep(.resources)
+    hasIgnoredDeviation = result.hasIgnoredDeviation
     longestWait = result.longestWait
     failure = plan.verdict(of: result).map {
       CampaignFailure(seed: seed, kind: $0.kind, detail: "\($0)", scenario: scenario.description)
@@ -58,7 +60,7 @@ extension CampaignRecord {
       "seed": .unsigned(seed), "replicas": .count(replicas), "drawn": .strings(drawn),
       "reached": .strings(reached), "decided": .unsigned(decided), "events": .unsigned(events),
       "safe": .bool(isSafe), "live": .bool(isLive), "bounded": .bool(isBounded),
-      "wait": .unsigned(longestWait.rawValue),
+      "deviated": .bool(hasIgnoredDeviation), "wait": .unsigned(longestWait.rawValue),
     ]
     guard let failure else { return record }
     let reason: JSON = [
@@ -82,6 +84,7 @@ extension CampaignRecord {
     self.isSafe = isSafe
     self.isLive = isLive
     isBounded = json["bounded"]?.bool ?? true
+    hasIgnoredDeviation = json["deviated"]?.bool ?? false
     longestWait = Micros(json["wait"]?.unsigned ?? 0)
     self.drawn = drawn.compactMap(\.string)
     self.reached = reached.compactMap(\.string)

@@ -65,6 +65,10 @@ struct CampaignReport {
       .text("excused", "\(Human.count(summary.excused)) without a quorum of correct members"),
       .text("max wait", "\(Human.time(summary.longestWait)) for one request"),
     ]
+    if summary.plan.kind != nil {
+      facts.append(
+        .text("deviated", "\(summary.deviated.counted("scenario")), which ran on"))
+    }
     if summary.plan.profile == .forks, isSharp {
       let audits =
         isExcused
@@ -118,13 +122,19 @@ struct CampaignReport {
       guard let failure = summary.firsts[kind] else { continue }
       let others = summary.failures.filter { $0.kind == kind }.dropFirst().map { "\($0.seed)" }
       let shown = others.isEmpty ? "" : "; also \(others.prefix(8).joined(separator: ", "))"
-      output.line(failure.detail.onOneLine, style: .bad)
+      let shrunk = summary.shrunk[kind]
+      output.line((shrunk?.violation.description ?? failure.detail).onOneLine, style: .bad)
+      output.line()
+      output.explain(shrunk?.violation, seeking: summary.plan.kind)
       output.line(
         "seed \(failure.seed)\(shown)\(others.count > 8 ? " and \(others.count - 8) more" : "")")
       // A run that doesn't end has no timeline.
       let viewer = kind == .trap || kind == .hang ? "replay" : "dashboard"
       if let file = files[kind] { output.line("witan \(viewer) \(file.shellWord)") }
-      let text = summary.shrunk[kind]?.scenario ?? failure.scenario
+      // The comment tells a replay which kind of violation to look for.
+      let text =
+        (summary.plan.kind == nil ? "" : "# \(kind.commentOfSearch)\n")
+        + (shrunk?.scenario ?? failure.scenario)
       for line in text.split(separator: "\n") { output.line("  \(line)".harmless) }
       output.line()
     }

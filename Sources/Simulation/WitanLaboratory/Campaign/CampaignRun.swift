@@ -21,7 +21,8 @@ struct CampaignRun {
     self.options = options
     self.output = output
     plan = CampaignPlan(
-      seed: options.seed, space: space, shard: options.shard, isFree: options.isFree)
+      seed: options.seed, space: space, shard: options.shard, isFree: options.isFree,
+      kind: options.kind)
     workers = OrderedWork(size: options.jobs)
     pool = TrialPool(executable: output.executable, limit: options.processorTime)
   }
@@ -119,7 +120,7 @@ struct CampaignRun {
       let options =
         "--profile \(plan.profile.rawValue)\(plan.isFree ? " --free" : "")"
         + plan.constraints.map { " --\($0.name) \($0.value)" }.joined()
-      let detail = summary.shrunk[kind]?.detail ?? failure.detail
+      let detail = summary.shrunk[kind]?.violation.description ?? failure.detail
       let story = """
         # \(detail.split(separator: "\n").joined(separator: " "))
         # Found by witan campaign \(options) --seed \(failure.seed) --count 1
@@ -144,7 +145,7 @@ extension CampaignSummary.Shrunk {
         scenario, kind: failure.kind, budget: budget)
     else { return nil }
     self.init(
-      seed: failure.seed, kind: failure.kind, scenario: shrinker.best.description,
-      detail: violation.description, attempts: UInt64(shrinker.attempts))
+      seed: failure.seed, scenario: shrinker.best.description, violation: violation,
+      attempts: UInt64(shrinker.attempts))
   }
 }

@@ -1,5 +1,6 @@
 import Witan
 import WitanCampaigns
+import WitanEvents
 import WitanSimulation
 import WitanText
 
@@ -9,12 +10,13 @@ struct CampaignSummary: Hashable, Sendable {
   struct Shrunk: Hashable, Sendable {
     /// The seed of the drawn scenario.
     let seed: UInt64
-    let kind: Violation.Kind
     let scenario: String
     /// Its violation, whose replica and time differ from those of the drawn scenario.
-    let detail: String
+    let violation: Violation
     /// The number of scenarios that were run to find it.
     let attempts: UInt64
+
+    var kind: Violation.Kind { violation.kind }
   }
 
   /// Further failures are only counted.
@@ -25,6 +27,8 @@ struct CampaignSummary: Hashable, Sendable {
   private(set) var safe: UInt64 = 0
   private(set) var live: UInt64 = 0
   private(set) var bounded: UInt64 = 0
+  /// The scenarios that went on after a deviation.
+  private(set) var deviated: UInt64 = 0
   private(set) var longestWait: Micros = 0
   private(set) var decided: UInt64 = 0
   private(set) var events: UInt64 = 0
@@ -56,6 +60,7 @@ struct CampaignSummary: Hashable, Sendable {
     if record.isSafe { safe += 1 }
     if record.isLive { live += 1 }
     if record.isBounded { bounded += 1 }
+    if record.hasIgnoredDeviation { deviated += 1 }
     longestWait = max(longestWait, record.longestWait)
     // Wraps: the numbers may come from a file.
     decided &+= record.decided
@@ -83,6 +88,7 @@ struct CampaignSummary: Hashable, Sendable {
     safe += other.safe
     live += other.live
     bounded += other.bounded
+    deviated += other.deviated
     longestWait = max(longestWait, other.longestWait)
     decided &+= other.decided
     events &+= other.events
@@ -139,7 +145,8 @@ extension CampaignSummary: JournalledResults {
     else { return nil }
     self.init(
       CampaignPlan(
-        seed: seed, space: space, shard: shard, isFree: subject["free"]?.bool ?? false))
+        seed: seed, space: space, shard: shard, isFree: subject["free"]?.bool ?? false,
+        kind: subject["kind"]?.string.flatMap(Violation.Kind.init(rawValue:))))
   }
 
   mutating func add(entry: JSON) -> Bool {
@@ -159,18 +166,18 @@ extension CampaignSummary.Shrunk {
   /// The scenario as a line of a journal.
   var json: JSON {
     [
-      "shrunk": .unsigned(seed), "kind": .string(kind.rawValue), "scenario": .string(scenario),
-      "detail": .string(detail), "attempts": .unsigned(attempts),
+      "shrunk": .unsigned(seed), "scenario": .string(scenario), "violation": violation.json,
+      "attempts": .unsigned(attempts),
     ]
   }
 
   fileprivate init?(_ json: JSON) {
     guard let seed = json["shrunk"]?.unsigned,
-      let kind = json["kind"]?.string.flatMap(Violation.Kind.init(rawValue:)),
-      let scenario = json["scenario"]?.string, let detail = json["detail"]?.string,
+      let scenario = json["scenario"]?.string,
+      let violation = json["violation"].flatMap({ Violation($0) }),
       let attempts = json["attempts"]?.unsigned
     else { return nil }
-    self.init(seed: seed, kind: kind, scenario: scenario, detail: detail, attempts: attempts)
+    self.init(seed: seed, scenario: scenario, violation: violation, attempts: attempts)
   }
 }
 
@@ -181,8 +188,9 @@ extension CampaignSummary {
       return [
         "seed": .unsigned(failure.seed),
         "scenario": .string(shrunk?.scenario ?? failure.scenario),
-        "kind": .string(failure.kind.rawValue), "detail": .string(failure.detail),
-        "shrunk": .bool(shrunk != nil),
+        "kind": .string(failure.kind.rawValue),
+        "detail": .string(shrunk?.violation.description ?? failure.detail),
+        "story": .optional(shrunk?.violation.story, \.json), "shrunk": .bool(shrunk != nil),
       ]
     }
     /// The share of the scenarios, to six digits.
@@ -195,7 +203,7 @@ extension CampaignSummary {
     let sizes = sizes.sorted { $0.key < $1.key }
     return [
       "scenarios": .unsigned(scenarios), "safe": .unsigned(safe), "live": .unsigned(live),
-      "bounded": .unsigned(bounded), "excused": .unsigned(excused),
+      "bounded": .unsigned(bounded), "excused": .unsigned(excused), "deviated": .unsigned(deviated),
       "longestWaitMillis": .millis(longestWait),
       "forks": .unsigned(forks), "violations": .array(failures),
       "reached": shares(Milestone.allCases.map(\.rawValue), of: reached),

@@ -65,6 +65,7 @@ struct SearchRun {
     scenario.story = [worst.verdict.map { "\($0)".onOneLine } ?? harm]
     for line in scenario.description.split(separator: "\n") { output.line("  \(line)".harmless) }
     output.line()
+    output.explain(worst.verdict)
     let file = save(scenario)
     let violation: JSON = .optional(worst.verdict) {
       ["kind": .string($0.kind.rawValue), "detail": .string("\($0)")]

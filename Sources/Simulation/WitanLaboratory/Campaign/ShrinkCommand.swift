@@ -1,5 +1,6 @@
 import Witan
 import WitanCampaigns
+import WitanEvents
 import WitanProgram
 import WitanSimulation
 import WitanSystem
@@ -47,7 +48,8 @@ struct ShrinkCommand: Sendable {
         throw WitanError("the cluster can't start", remedy: "\(error)", in: file)
       }
       let pool = TrialPool(executable: output.executable, limit: options.processorTime)
-      let trial = try pool.run(scenario, seeking: options.kind ?? scenario.namedViolation)
+      var trial = try pool.run(scenario, seeking: options.kind ?? scenario.namedViolation)
+      if trial.verdict == nil, trial.hasIgnoredDeviation { trial = try pool.run(scenario) }
       guard let verdict = trial.verdict else {
         let isLate = trial.decided < scenario.blocks
         throw WitanError(
@@ -87,12 +89,14 @@ struct ShrinkCommand: Sendable {
     best.story = [detail.split(separator: "\n").joined(separator: " ")]
     for line in best.description.split(separator: "\n") { output.line("\(line)") }
     output.line()
+    output.tell(violation.story)
     output.line(
       "reduced from \(scenario.statements) to \(best.statements) statements in "
         + "\(Human.count(shrinker.attempts)) runs"
         + (shrinker.isFinished ? "" : ", the maximum; more may be possible with a larger --runs"))
     output.record([
       "kind": .string(shrinker.kind.rawValue), "detail": .string(detail),
+      "story": .optional(violation.story, \.json),
       "scenario": .string(best.description), "statements": .count(best.statements),
       "before": .count(scenario.statements), "runs": .count(shrinker.attempts),
       "finished": .bool(shrinker.isFinished),

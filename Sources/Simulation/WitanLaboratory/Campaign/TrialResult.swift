@@ -1,11 +1,14 @@
 import Witan
 import WitanCampaigns
+import WitanEvents
 import WitanSimulation
 import WitanText
 
 /// What a worker process reports of a trial.
 struct TrialResult: Sendable {
+  /// The verdict comes first.
   var violations: [Violation]
+  var hasIgnoredDeviation = false
   /// The names of the milestones.
   var reached: [String] = []
   var decided: UInt64 = 0
@@ -14,8 +17,7 @@ struct TrialResult: Sendable {
   /// The further figures that a search needs.
   var impact: JSON = nil
 
-  /// The first safety violation, or else the first violation.
-  var verdict: Violation? { violations.safetyFirst.first }
+  var verdict: Violation? { violations.first }
 
   func violation(of kind: Violation.Kind) -> Violation? { violations.first { $0.kind == kind } }
 }
@@ -23,7 +25,8 @@ struct TrialResult: Sendable {
 extension TrialResult {
   init(_ trial: Trial) {
     self.init(
-      violations: trial.violations, reached: trial.reached.all.map(\.rawValue),
+      violations: trial.violations.verdictFirst(seeking: trial.run.sought),
+      hasIgnoredDeviation: trial.hasIgnoredDeviation, reached: trial.reached.all.map(\.rawValue),
       decided: trial.decided.rawValue, events: trial.events, longestWait: trial.longestWait)
   }
 
@@ -56,16 +59,9 @@ extension TrialResult {
   }
 
   var json: JSON {
-    let violations = violations.map { found -> JSON in
-      [
-        "kind": .string(found.kind.rawValue), "node": found.node < 0 ? nil : .count(found.node),
-        "block": .unsigned(found.sequence.rawValue), "detail": .string(found.detail),
-        "time": .unsigned(found.time.rawValue),
-      ]
-    }
-    return [
-      "violations": .array(violations), "reached": .strings(reached),
-      "decided": .unsigned(decided), "events": .unsigned(events),
+    [
+      "violations": .list(violations, \.json), "deviated": .bool(hasIgnoredDeviation),
+      "reached": .strings(reached), "decided": .unsigned(decided), "events": .unsigned(events),
       "wait": .unsigned(longestWait.rawValue), "impact": impact,
     ]
   }
@@ -76,18 +72,33 @@ extension TrialResult {
       let wait = json["wait"]?.unsigned
     else { return nil }
     self.init(
-      violations: [], reached: reached.compactMap(\.string), decided: decided, events: events,
+      violations: all.compactMap { Violation($0) },
+      hasIgnoredDeviation: json["deviated"]?.bool ?? false,
+      reached: reached.compactMap(\.string), decided: decided, events: events,
       longestWait: Micros(wait), impact: json["impact"] ?? .null)
-    for found in all {
-      guard let kind = found["kind"]?.string.flatMap(Violation.Kind.init(rawValue:)),
-        let block = found["block"]?.unsigned, let detail = found["detail"]?.string,
-        let time = found["time"]?.unsigned
-      else { return nil }
-      let node = found["node"]?.unsigned.map { Int(clamping: $0) } ?? -1
-      violations.append(
-        Violation(
-          kind: kind, node: node, sequence: SequenceNumber(block), detail: detail,
-          time: Micros(time)))
-    }
+    guard violations.count == all.count else { return nil }
+  }
+}
+
+/// A violation as workers and journals pass it on.
+extension Violation {
+  var json: JSON {
+    [
+      "kind": .string(kind.rawValue), "node": node < 0 ? nil : .count(node),
+      "name": .string(nodeName), "block": .unsigned(sequence.rawValue), "detail": .string(detail),
+      "time": .unsigned(time.rawValue), "story": .optional(story, \.json),
+    ]
+  }
+
+  init?(_ json: JSON) {
+    guard let kind = json["kind"]?.string.flatMap(Kind.init(rawValue:)),
+      let name = json["name"]?.string, let block = json["block"]?.unsigned,
+      let detail = json["detail"]?.string, let time = json["time"]?.unsigned
+    else { return nil }
+    self.init(
+      kind: kind, node: json["node"]?.unsigned.map { Int(clamping: $0) } ?? -1,
+      sequence: SequenceNumber(block), detail: detail, time: Micros(time))
+    nodeName = name
+    story = json["story"].flatMap { FailureStory($0) }
   }
 }

@@ -83,12 +83,12 @@ package final class TrialWorker: Sendable {
           continue
         }
         let trial = try Trial(
-          of: scenario, seeking: kind, endsIfUnsafe: kind == nil && scenario.isWithinFaultBound)
+          of: scenario, seeking: kind, endsIfUnsafe: scenario.isWithinFaultBound)
         send(TrialResult(trial).json, to: socket)
       } catch {
         // Every drawn scenario must be valid, but a simplified one needn't be.
         let invalid = TrialResult(endedBy: .invariant, "the cluster can't start: \(error)")
-        send((kind == nil ? invalid : TrialResult(violations: [])).json, to: socket)
+        send((kind == .invariant ? TrialResult(violations: []) : invalid).json, to: socket)
       }
     }
     witan_exit(0)

@@ -1,6 +1,7 @@
 import Witan
 import WitanCampaigns
 import WitanClient
+import WitanEvents
 import WitanProgram
 import WitanSimulation
 import WitanText
@@ -89,8 +90,8 @@ struct TwinsCommand: Sendable {
     }
     let wall = Double(Stopwatch.wall.nanoseconds - start) / 1e9
     if let (scenario, violation) = found {
-      found?.scenario = try pool.shrink(scenario, kind: violation.kind, budget: budget).shrinker
-        .best
+      let (shrinker, shrunk) = try pool.shrink(scenario, kind: violation.kind, budget: budget)
+      if let shrunk { found = (shrinker.best, shrunk) }
     }
     return try report(found, of: space, done: done, wall: wall, output)
   }
@@ -109,10 +110,11 @@ struct TwinsCommand: Sendable {
       smallest = best.description
       violations.append([
         "kind": .string(kind.rawValue), "detail": .string("\(found.violation)"),
-        "scenario": .string(best.description),
+        "story": .optional(found.violation.story, \.json), "scenario": .string(best.description),
       ])
       for line in best.description.split(separator: "\n") { output.line("\(line)") }
       output.line()
+      output.explain(found.violation)
     }
     output.line(
       "\(Human.count(done)) of \(Human.count(space.count)) scenarios in \(Human.time(nanoseconds: wall * 1e9)): "

@@ -38,17 +38,18 @@ extension RunReport {
     [
       "kind": .string(violation.kind.rawValue), "replica": .count(violation.node),
       "sequence": .unsigned(violation.sequence.rawValue), "detail": .string(violation.detail),
-      "atMillis": .millis(violation.time),
+      "atMillis": .millis(violation.time), "story": .optional(violation.story, \.json),
     ]
   }
 
   func printViolations(to output: Output) {
-    guard !judgement.violations.isEmpty else { return }
+    // The headline has the only one.
+    guard judgement.violations.count > 1 else { return }
     output.line()
     output.line(output.paint("Violations:", .strong))
     let limit = 12
     for violation in judgement.violations.prefix(limit) {
-      output.line("  \(run.cluster.text(of: violation))")
+      output.line("  \(violation)")
     }
     let hidden = judgement.violations.count - limit
     if hidden > 0 { output.line("  and \(hidden) more") }

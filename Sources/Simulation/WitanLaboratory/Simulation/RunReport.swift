@@ -25,6 +25,7 @@ struct RunReport {
 
   func print(to output: Output, withDetails: Bool) {
     output.headline(run.headline(for: findings, in: scenario))
+    output.explain(findings.verdictFirst(seeking: run.sought).first)
     let faulty = run.culprits.map(facts)
     output.table(facts.table)
     printReasons(to: output)
@@ -62,7 +63,7 @@ struct RunReport {
       verdict("safe", of: .safety), liveness, verdict("bounded", of: .resources),
       Fact("excused", .bool(judgement.excuse != nil)), Fact("complete", .bool(outcome.isComplete)),
       Fact("headline", .optional(run.headline(for: findings, in: scenario), JSON.string)),
-      Fact("reasons", .strings(reasons)),
+      Fact("reasons", .strings(reasons)), Fact("stall", .optional(stall, \.json)),
       Fact("views", .count(run.viewChanges.count + 1), "views", views),
       Fact("viewChanges", .count(run.viewChanges.count)),
       Fact("suspicions", .count(run.suspicions.count)),
@@ -96,7 +97,7 @@ struct RunReport {
 
   private var timing: [Fact] {
     let latency = Percentiles(run.waits.latencies)
-    let stall = run.waits.longestStall(until: run.cluster.now)
+    let pause = run.waits.longestStall(until: run.cluster.now)
     return [
       Fact(
         "latencyMillis", .percentiles(latency), "latency",
@@ -106,8 +107,8 @@ struct RunReport {
         finality.map { "\($0.text), from proposal to execution by a quorum" }
           ?? "none: too few correct replicas executed a block"),
       Fact(
-        "longestStallMillis", .millis(stall), "max stall",
-        "\(Human.time(stall)) without a decision"),
+        "longestStallMillis", .millis(pause), "max stall",
+        "\(Human.time(pause)) without a decision"),
       Fact(
         "blocksPerSecond", .optional(run.blocksPerSecond, JSON.number), "throughput",
         "\(Human.number(run.blocksPerSecond ?? 0)) blocks per second"),
@@ -150,7 +151,9 @@ struct RunReport {
   private var liveness: Fact {
     if isInterrupted { return Fact("live", nil, "live", "unknown: interrupted", .doubtful) }
     let reservation: String? =
-      if !findings.isEmpty {
+      if !findings.isEmpty,
+        run.sought.map({ kind in findings.contains { $0.kind == kind } }) ?? true
+      {
         "not judged after a violation"
       } else if judgement.excuse != nil {
         "not demanded: no quorum of correct members exists"
@@ -173,11 +176,15 @@ struct RunReport {
       sentences.append(
         "Progress isn't guaranteed (faulty replicas: \(faulty), tolerated: \(tolerated)).")
     }
-    sentences += outcome.diagnosis?.sentences ?? []
     if outcome.noProgressReason == nil, wasDeciding {
       sentences.append("Blocks were still being decided; give a longer --limit.")
     }
     return sentences
+  }
+
+  /// Where an incomplete run is stuck, unless a violation tells that.
+  private var stall: FailureStory? {
+    isInterrupted || findings.contains { $0.story != nil } ? nil : outcome.stall
   }
 
   /// Whether the last block is recent, compared with the time that a block takes.
@@ -188,8 +195,9 @@ struct RunReport {
 
   private func printReasons(to output: Output) {
     let reasons = reasons
-    guard !reasons.isEmpty else { return }
+    guard !reasons.isEmpty || stall != nil else { return }
     output.line()
+    output.tell(stall, endsParagraph: !reasons.isEmpty)
     for sentence in reasons {
       for (index, line) in sentence.wrapped(to: 92).enumerated() {
         output.line(output.paint(index == 0 ? "  - " : "    ", .faint) + line)

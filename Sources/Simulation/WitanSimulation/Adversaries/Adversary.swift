@@ -6,7 +6,7 @@ import Witan
 /// it).
 ///
 /// The default implementations change nothing, so the machine follows the protocol.
-public protocol Adversary: Sendable {
+public protocol Adversary: AdversaryChoice {
   /// Called when the adversary takes control of its machine.
   mutating func begin(_ context: inout AdversaryContext)
   /// Called when the replica wants to send a message. Nothing is sent unless the adversary passes

@@ -1,4 +1,5 @@
 import Witan
+import WitanEvents
 
 /// Checks agreement: the applications of all correct machines execute the same chain of blocks,
 /// without gaps, even across restarts.
@@ -86,7 +87,7 @@ package struct AgreementChecker: Checker {
         findings.add(
           .chain, at: observation, sequence,
           detail:
-            "the block follows \(header.previous.short), but the last executed one is \(standing.last.short)"
+            "the block follows \(header.previous.short(among: [standing.last])), but the last executed one is \(standing.last.short(among: [header.previous]))"
         )
       }
     }
@@ -106,7 +107,7 @@ package struct AgreementChecker: Checker {
       return findings.add(
         .fork, at: observation, sequence,
         detail:
-          "executed block \(header.digest.short), but another correct replica executed \(known.block.short)"
+          "executed block \(header.digest.short(among: [known.block])), but another correct replica executed \(known.block.short(among: [header.digest]))"
       )
     }
     if !known.runs.elementsEqual(execution.requests, by: { $0 == $1.digest }) {
@@ -171,7 +172,9 @@ package struct AgreementChecker: Checker {
     if let last, let known = order[sequence], known.block != last {
       findings.add(
         .fork, at: observation, sequence,
-        detail: "installed a state after block \(last.short), others executed \(known.block.short)")
+        detail:
+          "installed a state after block \(last.short(among: [known.block])), others executed \(known.block.short(among: [last]))"
+      )
       if forks.last != sequence { forks.append(sequence) }
     }
     let furthest = max(standings[observation.node].furthest, sequence)

@@ -61,6 +61,12 @@ public struct CheckerContext: Sendable {
   @inline(__always)
   public func isCorrect(_ node: Int) -> Bool { node < names.count && !faulty.contains(node) }
 
+  /// `r1` for a replica, `r1′` for its twin, `c0` for a client.
+  package func label(of node: Int) -> String {
+    guard node < names.count else { return "c\(node - names.count)" }
+    return "\(names[node])\(names[node].rawValue == node ? "" : "′")"
+  }
+
   public func isFaulty(_ name: ReplicaID) -> Bool { faultyNames.contains(name) }
 
   /// Whether a replica may vote for a claim that a quorum refutes: it is Byzantine, or the scenario

@@ -1,4 +1,5 @@
 import Witan
+import WitanEvents
 
 /// Runs all checkers on a cluster, and passes each checker the observations that it needs.
 ///
@@ -33,6 +34,9 @@ package struct Oracle: Sendable {
   package var others: [any Checker] = []
   /// The violations found by the run's final phase, which checks liveness.
   package private(set) var liveness = Findings()
+  private var log: StepLog
+  /// The stories that were told before the log could forget their steps.
+  private var stories: [Violation: FailureStory?] = [:]
   /// The block whose execution revealed the first fork. It is kept until the disks have been
   /// audited.
   private var unaudited: BlockHeader?
@@ -49,6 +53,7 @@ package struct Oracle: Sendable {
   /// Creates an oracle without a cluster.
   package init(_ context: CheckerContext) {
     self.context = context
+    log = StepLog(context)
     agreement = AgreementChecker(context)
     validity = ValidityChecker(context)
     state = StateChecker(context)
@@ -73,11 +78,43 @@ package struct Oracle: Sendable {
   /// Whether no checker has found a violation. The findings of the final phase don't count.
   package var isSafe: Bool { findings.allSatisfy { $0.count == 0 } }
 
-  /// All violations, by time.
+  /// The number of violations that the checkers and the final phase have found.
+  package var violationCount: Int { findings.reduce(liveness.count) { $0 + $1.count } }
+
+  /// All violations, by time. The first of each kind has its story.
   package var violations: [Violation] {
+    var kinds: Set<Violation.Kind> = []
+    return plainViolations.map { found in
+      var violation = found
+      if found.node >= 0 { violation.nodeName = context.label(of: found.node) }
+      if kinds.insert(found.kind).inserted { violation.story = found.story ?? story(of: found) }
+      return violation
+    }
+  }
+
+  private var plainViolations: [Violation] {
     let all = (findings + [liveness]).flatMap(\.violations).enumerated()
     return all.sorted { ($0.element.time, $0.offset) < ($1.element.time, $1.offset) }
       .map(\.element)
+  }
+
+  private func story(of violation: Violation) -> FailureStory? {
+    stories[violation] ?? HeightStory(of: violation, in: log, context)?.told()
+  }
+
+  /// Where the cluster that this oracle has watched is stuck.
+  package func stall(of cluster: Cluster) -> FailureStory { StallStory(of: cluster, log).told() }
+
+  private mutating func remember(_ observation: Observation) {
+    let count = log.count
+    log.observe(observation, in: context)
+    guard log.count != count, log.count.isMultiple(of: UInt64(StepLog.kept / 4)), !isSafe else {
+      return
+    }
+    var kinds: Set<Violation.Kind> = []
+    for found in plainViolations where kinds.insert(found.kind).inserted {
+      stories.updateValue(story(of: found), forKey: found)
+    }
   }
 
   /// The milestones (noteworthy situations, counted to measure test coverage) that the checkers of
@@ -161,6 +198,7 @@ package struct Oracle: Sendable {
     if !others.isEmpty {
       for index in others.indices { others[index].observe(observation) }
     }
+    remember(observation)
     completions.observe(observation)
     deliveries.observe(observation)
     claims?.observe(observation)
@@ -183,12 +221,12 @@ package struct Oracle: Sendable {
     case .called, .finished:
       linearisability.observe(observation)
       state.observe(observation)
-    case .lapsed(let detail, let kind):
+    case .lapsed(let detail, let kind, let height):
       // Ignore steps that break the specification once there is a fork. A fork needs more than f
       // faulty members, and the specification is proved only within that bound.
       guard context.isCorrect(observation.node), kind != .conformance || agreement.forks.isEmpty
       else { return }
-      lapses.add(kind, at: observation, detail: detail)
+      lapses.add(kind, at: observation, height, detail: detail)
     case .unfit(.journalUnreadable) where context.isCorrect(observation.node):
       lapses.add(
         .invariant, at: observation, detail: "it can't start: its own journal is unreadable")
@@ -248,7 +286,9 @@ package struct Oracle: Sendable {
   }
 
   /// Records a violation found by the run's final phase, which checks liveness.
-  mutating func record(_ kind: Violation.Kind, _ detail: String, at time: Micros) {
-    liveness.add(kind, node: -1, time: time, agreement.length, detail: detail)
+  mutating func record(
+    _ kind: Violation.Kind, _ detail: String, at time: Micros, story: FailureStory? = nil
+  ) {
+    liveness.add(kind, node: -1, time: time, detail: detail, story: story)
   }
 }

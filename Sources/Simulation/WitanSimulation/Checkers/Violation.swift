@@ -1,5 +1,6 @@
 import Witan
 import WitanEvents
+import WitanText
 
 /// A violation of a property.
 public struct Violation: Hashable, Sendable {
@@ -58,6 +59,17 @@ public struct Violation: Hashable, Sendable {
     /// Whether this kind violates safety, as opposed to liveness or the bounds on resources.
     public var isSafety: Bool { guarantee == .safety }
 
+    /// Whether this kind says that a replica departs from the design, and not yet that harm is done.
+    package var isDeviation: Bool {
+      [.conformance, .contradiction, .forgery, .timeout].contains(self)
+    }
+
+    /// The word with which a description begins.
+    var noun: String { self == .liveness ? "stall" : rawValue }
+
+    /// A first comment for a scenario, with which a replay seeks this kind.
+    package var commentOfSearch: String { "\(noun): sought despite deviations" }
+
     package var guarantee: Guarantee {
       switch self {
       case .liveness, .timeout, .hang: .liveness
@@ -76,6 +88,11 @@ public struct Violation: Hashable, Sendable {
   /// What went wrong, in words.
   public let detail: String
   public let time: Micros
+  /// The name of `node`: `r1` for a replica, `r1′` for its twin, `c0` for a client.
+  package var nodeName: String
+  /// What led to the violation. A run tells it for the first violation of a kind, if the steps of
+  /// agreement can explain that kind.
+  public package(set) var story: FailureStory?
 
   public init(kind: Kind, node: Int, sequence: SequenceNumber, detail: String, time: Micros) {
     self.kind = kind
@@ -83,15 +100,26 @@ public struct Violation: Hashable, Sendable {
     self.sequence = sequence
     self.detail = detail
     self.time = time
+    nodeName = "r\(node)"
   }
 }
 
 extension Violation: CustomStringConvertible {
-  /// For example `fork at node 2, #7, 120ms: …`.
+  /// For example `fork at #7 on r2, 120 ms: …`.
   public var description: String {
-    guard node >= 0 else { return "\(kind.rawValue): \(detail)" }
-    let location = sequence == 0 ? "" : ", #\(sequence)"
-    return "\(kind.rawValue) at node \(node)\(location), \(time): \(detail)"
+    let place = (sequence == 0 ? "" : " at #\(sequence)") + (node < 0 ? "" : " on \(nodeName)")
+    return "\(kind.noun)\(place)\(node < 0 && time == 0 ? "" : ", \(Human.time(time))"): \(detail)"
+  }
+
+  /// The description, followed by the story if there is one.
+  public var report: String { description + (story.map { "\n\($0)" } ?? "") }
+
+  /// For a deviation, a sentence on how to learn whether it does harm. `option` spells the choice of
+  /// a kind of violation.
+  package func advice(option: (Kind) -> String) -> String? {
+    guard kind.isDeviation else { return nil }
+    return "This is a deviation from the design. To run on and see whether it does harm, "
+      + "use \(option(.fork)) or \(option(.liveness))."
   }
 }
 
@@ -117,11 +145,13 @@ public struct Findings: Sendable {
 
   mutating func add(
     _ kind: Violation.Kind, node: Int, time: Micros, _ sequence: SequenceNumber = 0,
-    detail: @autoclosure () -> String
+    detail: @autoclosure () -> String, story: FailureStory? = nil
   ) {
     count += 1
     guard violations.count < Self.limit else { return }
-    violations.append(
-      Violation(kind: kind, node: node, sequence: sequence, detail: detail(), time: time))
+    var violation = Violation(
+      kind: kind, node: node, sequence: sequence, detail: detail(), time: time)
+    violation.story = story
+    violations.append(violation)
   }
 }

@@ -38,8 +38,8 @@ public struct Observation: Sendable {
     /// A machine couldn't be restarted.
     case unfit(Unfitness)
     /// A machine broke a rule, for example one of the specification, or its journal or state is
-    /// inconsistent. The text describes the violation.
-    case lapsed(String, kind: Violation.Kind = .contradiction)
+    /// inconsistent. The text describes the violation. The height is zero if it concerns no block.
+    indirect case lapsed(String, kind: Violation.Kind = .contradiction, height: SequenceNumber = 0)
     /// A machine was suspended.
     case paused
     /// A machine was resumed.

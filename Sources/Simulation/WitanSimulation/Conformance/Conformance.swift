@@ -40,9 +40,9 @@ package struct Conformance: Sendable {
   private static let memory = 1_024
 
   var model: Interpreter
-  /// The name of the first rule that was broken. The simulator clears it when it reports the
+  /// The first rule that was broken. The simulator clears it when it reports the
   /// violation.
-  var broken: String?
+  var broken: BrokenRule?
   /// For each member, the number of the journal that it uses, and the model's tables as they were
   /// for each journal that it has lost since it last voted. The tables are restored if that journal
   /// returns.
@@ -84,7 +84,7 @@ package struct Conformance: Sendable {
     _ action: Action, _ a: Int, _ b: Int = 0, _ c: Int = 0, _ d: Int = 0
   ) {
     if let rule = model.perform(action, SIMD4(a, b, c, d)) {
-      broken = broken ?? action.rules[rule].name
+      broken = broken ?? BrokenRule(action.rules[rule].name, in: model)
     }
   }
 
@@ -166,7 +166,12 @@ package struct Conformance: Sendable {
     demand(.execute, model.facts.number(header))
     let stable = model.facts.subjects[position(of: n).block].height
     if header.height.rawValue > max(stable, model.value(named: "mayHaveReached", of: n)) {
-      broken = broken ?? "reply.durable"
+      broken =
+        broken
+        ?? BrokenRule(
+          name: "reply.durable", height: header.height,
+          missing:
+            "Its journal has neither a lock on #\(header.height) nor a checkpoint that covers it.")
     }
   }
 
@@ -319,7 +324,12 @@ package struct Conformance: Sendable {
     let present = position(of: n)
     if epoch.rawValue != present.epoch || low.rawValue != model.facts.subjects[present.block].height
     {
-      broken = broken ?? "position"
+      let height = model.facts.subjects[present.block].height
+      broken =
+        broken
+        ?? BrokenRule(
+          name: "position", height: low,
+          missing: "Its steps lead to #\(height) in epoch \(present.epoch).")
     }
   }
 
@@ -364,7 +374,7 @@ package struct Conformance: Sendable {
     var check = Conformance(genesis, members: genesis.members.count)
     check.model.facts.isCorrect = check.journals.map { _ in false }
     check.select(newView, from: changes, upTo: last)
-    return check.broken
+    return check.broken?.name
   }
 
   /// The block and its ancestors above `height`, in ascending order.
@@ -409,7 +419,7 @@ package struct Conformance: Sendable {
       guard let rule = model.perform(.rejoin, SIMD4(n, block, passed, 0)) else { return }
       furthest = max(furthest, rule)
     }
-    broken = broken ?? Action.rejoin.rules[furthest].name
+    broken = broken ?? BrokenRule(name: Action.rejoin.rules[furthest].name, height: 0, missing: nil)
   }
 }
 

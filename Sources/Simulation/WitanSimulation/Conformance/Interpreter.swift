@@ -40,6 +40,19 @@ struct Interpreter: Sendable {
     tables[places(of: member) { $0.name == name }[0]].value
   }
 
+  func value(named name: String, of member: Int, at height: Int) -> Int {
+    tables[places(of: member) { $0.name == name }[0]].entries[Key(first: height)] ?? 0
+  }
+
+  /// An argument of the last action. After a rule about all members or heights has failed, its
+  /// variable has the value for which it did.
+  func variable(_ name: String) -> Int {
+    let index = CompiledAction.variables.firstIndex {
+      if case .variable(name, _) = $0.head { true } else { false }
+    }
+    return index.map { variables[$0] } ?? 0
+  }
+
   /// Performs an action, or returns the index of the first rule that forbids it.
   mutating func perform(_ action: Action, _ arguments: SIMD4<Int>, isChecked: Bool = true) -> Int? {
     guard let compiled = CompiledAction.all[ObjectIdentifier(action)] else { return 0 }

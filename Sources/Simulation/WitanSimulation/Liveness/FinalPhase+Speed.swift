@@ -1,4 +1,6 @@
 import Witan
+import WitanEvents
+import WitanText
 
 /// Checks latency: on good links, each kind of call must finish within the number of message delays
 /// that the documentation promises.
@@ -106,7 +108,8 @@ extension FinalPhase {
       slow.append(time)
       if slow.count == 12 {
         try fail(
-          "\(sample.name) takes \(slow.sorted()[6]) on good links, where \(allowed) is enough")
+          "\(sample.name) takes \(Human.time(slow.sorted()[6])) on good links, where \(Human.time(allowed)) is enough"
+        )
       }
       pause = delay * (1 << min(slow.count, 6))
       try wait(for: pause)

@@ -1,4 +1,6 @@
 import Witan
+import WitanEvents
+import WitanText
 
 /// The last phase of a run, which checks liveness. It repairs enough faults for the protocol to
 /// promise progress, and then demands that progress. See `Documentation/Test/Simulator.md`.
@@ -90,7 +92,7 @@ struct FinalPhase {
       }
     }
     run.processObservations()
-    guard !run.hasFound, run.violations.isEmpty else { throw EarlyEndError() }
+    guard !run.hasFound, !run.hasVerdict else { throw EarlyEndError() }
     let connections = Connections(in: run.cluster, among: core)
     members = Array(connections.core)
     guard let reason = NoProgressReason(for: run.cluster, connections) else { return }
@@ -122,7 +124,7 @@ struct FinalPhase {
   private mutating func demandService() throws {
     try demand(within: limit, underLoad: true) { phase in
       let unserved = phase.run.cluster.clients.indices.filter { !phase.isServed($0) }
-      return unserved.first.map { "client \($0) isn't served" }
+      return unserved.first.map { "c\($0) isn't served" }
     }
     try demandConvergence()
   }
@@ -162,7 +164,7 @@ struct FinalPhase {
     if let client = run.cluster.clients.indices.first(where: {
       run.cluster.clients[$0].unfinished > 0
     }) {
-      return "client \(client) isn't served"
+      return "c\(client) isn't served"
     }
     let governance = run.cluster.governance
     if governance.plannedEnd > 0 { return "block \(governance.plannedEnd) doesn't end the epoch" }
@@ -199,7 +201,9 @@ struct FinalPhase {
     let normal = normalTimeout
     func excess(_ phase: Self, over bound: (Replica) -> Micros) -> String? {
       phase.members.lazy.map(phase.run.cluster.replica(at:)).first { $0.viewTimeout > bound($0) }
-        .map { "the timeout of \($0.id) doesn't return from \($0.viewTimeout) to normal" }
+        .map {
+          "the timeout of \($0.id) doesn't return from \(Human.time($0.viewTimeout)) to normal"
+        }
     }
     let laps = UInt64(1 + members.count / StatusBody.seatsAsked)
     try demand(within: .seconds(5) * laps + delay * 10) {
@@ -226,7 +230,7 @@ struct FinalPhase {
     let views = UInt64(2 + max(0, latest.currentMembers.count - voters))
     writes[0] = nil
     try demand(within: normalTimeout * 4 * views) {
-      $0.isServed(0) ? nil : "client 0 isn't served after its leader's crash"
+      $0.isServed(0) ? nil : "c0 isn't served after its leader's crash"
     }
   }
 
@@ -271,11 +275,11 @@ struct FinalPhase {
     guard run.cluster.parameters.certificationDelay > .zero, run.draw.chance(0.25),
       let rows = run.workload.publicRows(of: 0, in: run)
     else { return }
-    let complaint = "client 0 can't read what is certified"
+    let complaint = "c0 can't read what is certified"
     let reads = run.cluster.machines.indices.map { _ in ClientCall.read(rows, certifiedAfter: 1) }
     _ = try time(of: Array(reads.prefix(8)), within: limit, complaint)
     writes[0] = nil
-    try demand(within: limit) { $0.isServed(0) ? nil : "client 0 isn't served" }
+    try demand(within: limit) { $0.isServed(0) ? nil : "c0 isn't served" }
     let read = ClientCall.read(rows, certifiedAfter: run.oracle.state.frontier)
     _ = try time(of: [read], within: limit, complaint)
   }
@@ -285,7 +289,7 @@ struct FinalPhase {
       guard let rows = run.workload.publicRows(of: client, in: run) else { continue }
       let tag = ask(.read(rows, limit: 1, certifiedAfter: 1), by: client)
       try demand(within: limit) {
-        $0.ended[tag]?.hasRun == true ? nil : "client \(client) can't read what is certified"
+        $0.ended[tag]?.hasRun == true ? nil : "c\(client) can't read what is certified"
       }
     }
   }
@@ -307,7 +311,7 @@ struct FinalPhase {
     let longest = max(delay * 5, Micros(run.cluster.parameters.turn) / 8)
     var pause = delay * 2
     while let text = missing(&self) {
-      guard run.cluster.now < end else { try fail("\(text) within \(span)", kind) }
+      guard run.cluster.now < end else { try fail("\(text) within \(Human.time(span))", kind) }
       if underLoad { run.askIdleClients() }
       try wait(for: min(end - run.cluster.now, pause))
       pause = min(longest, pause * 5 / 4)
@@ -328,7 +332,7 @@ struct FinalPhase {
   }
 
   mutating func fail(_ text: String, _ kind: Violation.Kind = .liveness) throws -> Never {
-    run.oracle.record(kind, "\(text): \(run.diagnosis)", at: run.cluster.now)
+    run.oracle.record(kind, text, at: run.cluster.now, story: run.stall)
     throw EarlyEndError()
   }
 }

@@ -75,8 +75,11 @@ package struct Fabric: Sendable {
   }
 
   /// Reports that a machine has broken a rule, unless the fault is nil.
-  mutating func report(_ fault: String?, kind: Violation.Kind = .contradiction, at machine: Int) {
-    if let fault { emit(.reports, machine, .lapsed(fault, kind: kind)) }
+  mutating func report(
+    _ fault: String?, kind: Violation.Kind = .contradiction, height: SequenceNumber = 0,
+    at machine: Int
+  ) {
+    if let fault { emit(.reports, machine, .lapsed(fault, kind: kind, height: height)) }
   }
 
   // MARK: Packets

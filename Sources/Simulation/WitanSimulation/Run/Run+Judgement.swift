@@ -11,22 +11,22 @@ extension Run {
     package let violations: [Violation]
     /// The reason why liveness couldn't be demanded.
     package let excuse: NoProgressReason?
-    /// The copy of the run after the final phase, if that phase found the first violation;
+    /// The copy of the run after the final phase, if that phase found the verdict;
     /// otherwise nil. A recording continues with this copy, so that it includes the violation.
     package let continuation: Run?
 
     /// Judges a run after ``Run/complete(_:onDecision:onObservations:unless:)``.
     package init(of run: Run, _ scenario: Scenario, _ outcome: Outcome) {
       self.outcome = outcome
-      let earlier = run.violations
+      let hadVerdict = run.hasVerdict
       var run = run
       run.recorded = []
       let isInterrupted =
-        !outcome.isComplete && run.cluster.now < scenario.limit
+        !outcome.isComplete && !hadVerdict && run.cluster.now < scenario.limit
         && run.cluster.events < scenario.eventLimit ?? .max
       excuse = isInterrupted ? nil : run.conclude(sustain: scenario.sustain)
       violations = run.violations
-      continuation = earlier.isEmpty && !violations.isEmpty ? run : nil
+      continuation = !hadVerdict && run.hasVerdict ? run : nil
     }
 
     package var isSafe: Bool { violations.keep(.safety) }
@@ -42,7 +42,7 @@ extension Run {
   @discardableResult
   mutating func conclude(sustain: Micros = 0) -> NoProgressReason? {
     stopAsking()
-    guard violations.isEmpty, cluster.genesis.members.count <= Self.examinedMembers || !isDone
+    guard !hasVerdict, cluster.genesis.members.count <= Self.examinedMembers || !isDone
     else { return nil }
     var phase = FinalPhase(of: consume self)
     phase.judge(sustain: sustain)

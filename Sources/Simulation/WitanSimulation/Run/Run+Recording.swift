@@ -12,7 +12,7 @@ extension Run {
     for found in evidence.dropFirst(reportedEvidence.count) {
       verdict.record(.evidence(found), by: .noNode)
     }
-    if let violations { cluster.record(violations, in: &verdict) }
+    if let violations { verdict.record(violations.verdictFirst(seeking: sought)) }
     verdict.record(
       event: .scenarioRun(
         exceedsFaultBound: !scenario.isWithinFaultBound, scenario: scenario.description))
@@ -22,9 +22,9 @@ extension Run {
   /// A sentence about the most serious violation, with which reports of the run begin; nil without
   /// violations.
   package func headline(for violations: [Violation], in scenario: Scenario) -> String? {
-    violations.safetyFirst.first.map {
+    violations.verdictFirst(seeking: sought).first.map {
       RecordedJudgement.headline(
-        cluster.text(of: $0), guarantee: $0.kind.guarantee,
+        "\($0)", guarantee: $0.kind.guarantee,
         exceedsFaultBound: !scenario.isWithinFaultBound)
     }
   }
@@ -33,28 +33,33 @@ extension Run {
 extension [Violation] {
   package func keep(_ guarantee: Guarantee) -> Bool { !contains { $0.kind.guarantee == guarantee } }
 
-  package var safetyFirst: Self { filter(\.kind.isSafety) + filter { !$0.kind.isSafety } }
+  /// Who seeks a kind asks for harm, so deviations of other kinds don't count.
+  package func counting(whenSeeking kind: Violation.Kind?) -> Self {
+    filter { kind == nil || $0.kind == kind || !$0.kind.isDeviation }
+  }
+
+  /// Those of the kind that a run seeks come first, and then those of safety.
+  package func verdictFirst(seeking kind: Violation.Kind? = nil) -> Self {
+    let others = filter { $0.kind != kind }
+    return filter { $0.kind == kind } + others.filter(\.kind.isSafety)
+      + others.filter { !$0.kind.isSafety }
+  }
+}
+
+extension ReplicaRecorder {
+  package mutating func record(_ violations: [Violation]) {
+    for found in violations {
+      record(
+        event: .violationFound(
+          sequence: found.sequence == 0 ? nil : found.sequence, microsecond: found.time,
+          guarantee: found.kind.guarantee, text: "\(found)", story: found.story),
+        by: NodeID(found.node))
+    }
+    record(event: .runJudged(violations: UInt64(violations.count)))
+  }
 }
 
 extension Cluster {
-  package func record(_ violations: [Violation], in verdict: inout ReplicaRecorder) {
-    for found in violations.safetyFirst {
-      verdict.record(
-        event: .violationFound(
-          sequence: found.sequence == 0 ? nil : found.sequence, microsecond: found.time,
-          guarantee: found.kind.guarantee, text: text(of: found)), by: NodeID(found.node))
-    }
-    verdict.record(event: .runJudged(violations: UInt64(violations.count)))
-  }
-
-  /// For example `fork in block #7 at r2, 120 ms: …`.
-  package func text(of violation: Violation) -> String {
-    let block = violation.sequence == 0 ? "" : " in block #\(violation.sequence)"
-    let node = violation.node < 0 ? "" : "\(label(of: violation.node)), "
-    let kind = violation.kind == .liveness ? "stall" : violation.kind.rawValue
-    return "\(kind)\(block) at \(node)\(Human.time(violation.time)): \(violation.detail)"
-  }
-
   /// `r1` for a replica, `r1′` for its twin, `c0` for a client.
   package func label(of node: Int) -> String {
     let names = configuration.names

@@ -67,7 +67,7 @@ extension Run {
         return nil
       }
     }
-    return "doesn't resume the network: \(Diagnosis(of: successor))"
+    return "doesn't resume the network. \(StallStory(of: successor).told())"
   }
 }
 

@@ -1,4 +1,5 @@
 import Witan
+import WitanEvents
 
 /// Runs a scenario from its start to the verdict.
 extension Run {
@@ -9,8 +10,8 @@ extension Run {
     /// The reason why no progress could be demanded of the cluster when the run ended, if there is
     /// one.
     package let noProgressReason: NoProgressReason?
-    /// An explanation of what the cluster waits for in the end; nil if the run is complete.
-    package let diagnosis: Diagnosis?
+    /// What the cluster waits for in the end; nil if the run is complete.
+    package let stall: FailureStory?
 
     /// Whether all blocks were decided within the limit. Faults may prevent that in a live cluster.
     package var isComplete: Bool { decidedAt != nil }
@@ -34,6 +35,8 @@ extension Run {
     if scenario.horizon < Scenario().horizon { load.pause = scenario.horizon }
     try self.init(configuration, blocks: scenario.blocks, load: load, isChecked: isChecked)
     cluster.plan(scenario.faults)
+    // A scenario that was saved for a violation is judged as it was when that was found.
+    sought = scenario.namedViolation
   }
 
   /// The evidence that correct replicas reported, followed by what the audit of the disks found
@@ -88,7 +91,7 @@ extension Run {
     oracle.inspect(at: cluster)
     return Outcome(
       decidedAt: decidedAt, noProgressReason: noProgressReason,
-      diagnosis: decidedAt == nil ? diagnosis : nil)
+      stall: decidedAt == nil ? stall : nil)
   }
 
   /// Runs a scenario up to a time, as ``complete(_:onDecision:onObservations:unless:)`` would.

@@ -9,7 +9,7 @@ import WitanEvents
 /// var run = try Run(.init(replicas: 4, seed: 1), blocks: 20)
 /// run.cluster.cast([AdversaryRole("silent", machines: [3])])
 /// run.run(until: .seconds(60)) { block in print(block.sequence, block.finality) }
-/// print(run.isSafe, run.isDone, run.violations, run.diagnosis)
+/// print(run.isSafe, run.isDone, run.violations, run.stall)
 /// ```
 package struct Run: Sendable {
   /// The behaviour of a faulty machine, and its consequences.
@@ -88,14 +88,19 @@ package struct Run: Sendable {
   /// The events recorded so far; nil if the caller collects the batches from the observations
   /// itself.
   var recorded: [Event]?
-  /// The kind of violation that ends the run; nil if none does.
-  var sought: Violation.Kind?
+  /// The kind of violation that decides the verdict; nil if any does. A run that seeks a kind has its
+  /// final phase despite violations of other kinds.
+  package internal(set) var sought: Violation.Kind?
+  /// Whether the first violation of the sought kind ends the run.
+  var endsAtVerdict = false
   /// For a run that ends at its first safety violation: the count of events at which to look for
   /// one next. Other runs leave this at `.max`.
   var nextLook: UInt64 = .max
-  /// Whether a violation that ends the run was found: see `sought` and `nextLook`.
+  /// Whether a violation that ends the run was found: see `endsAtVerdict` and `nextLook`.
   private(set) var hasFound = false
   var eventLimit = UInt64.max
+  /// Whether a violation leaves nothing for the final phase to find.
+  var hasVerdict: Bool { sought.map(oracle.hasFound) ?? (oracle.violationCount > 0) }
   var isStopped: Bool { hasFound || cluster.events >= eventLimit }
 
   /// Creates a run whose target is to decide `blocks` blocks. If `isChecked` is false, no checkers
@@ -151,8 +156,8 @@ package struct Run: Sendable {
   /// The evidence of equivocation that correct replicas reported.
   package var reportedEvidence: [Evidence] { oracle.accountability.evidence }
 
-  /// An explanation of what the cluster currently waits for.
-  package var diagnosis: Diagnosis { Diagnosis(of: cluster) }
+  /// What the cluster currently waits for.
+  package var stall: FailureStory { oracle.stall(of: cluster) }
 
   /// The reason why no progress can currently be demanded; nil if it can.
   package var noProgressReason: NoProgressReason? { NoProgressReason(for: cluster) }
@@ -236,7 +241,7 @@ package struct Run: Sendable {
         }
       }
       if isChecked { oracle.inspectPeriodically(at: &cluster) }
-      if let sought { hasFound = oracle.hasFound(sought) }
+      if endsAtVerdict { hasFound = hasVerdict }
       if cluster.events >= nextLook {
         hasFound = !oracle.isSafe
         nextLook = cluster.events + 128

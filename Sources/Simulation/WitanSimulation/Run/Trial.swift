@@ -10,7 +10,10 @@ public struct Trial: Sendable {
   public let scenario: Scenario
   /// The violations, by time.
   public let violations: [Violation]
-  package let reached: Milestones
+  /// Whether the run went on after a deviation, because it sought another kind of violation.
+  package let hasIgnoredDeviation: Bool
+  /// The notable situations that the run has reached.
+  public let reached: Set<Milestone>
 
   /// The number of blocks that every correct member had executed before the final phase.
   public let decided: SequenceNumber
@@ -38,8 +41,8 @@ public struct Trial: Sendable {
     try self.init(of: scenario, seeking: nil, checkers: checkers)
   }
 
-  /// Runs a scenario. The run ends early at the first violation of the given `kind`, or, with
-  /// `endsIfUnsafe`, soon after any violation of safety.
+  /// Runs a scenario. With a `kind`, the run ignores deviations of other kinds, and ends at the first
+  /// violation of that kind. Without one, `endsIfUnsafe` ends it soon after any violation of safety.
   package init(
     of scenario: Scenario,
     seeking kind: Violation.Kind? = nil, endsIfUnsafe: Bool = false, isRecorded: Bool = false,
@@ -48,12 +51,13 @@ public struct Trial: Sendable {
     self.scenario = scenario
     var run = try Run(scenario, keepsLog: false)
     run.oracle.others = checkers(run.oracle.context)
-    run.sought = kind
+    run.sought = kind ?? run.sought
+    run.endsAtVerdict = kind != nil
     if isRecorded {
       run.cluster.record()
       run.recorded = []
     }
-    if endsIfUnsafe { run.nextLook = 0 }
+    if endsIfUnsafe, run.sought == nil { run.nextLook = 0 }
 
     run.milestones = MilestoneWatch(of: run.cluster)
     var blocks: [DecidedBlock] = []
@@ -69,7 +73,9 @@ public struct Trial: Sendable {
     reached.formUnion(try run.workload.milestones(in: run))
 
     self.reached = reached
-    violations = run.violations
+    let found = run.violations
+    violations = found.counting(whenSeeking: kind)
+    hasIgnoredDeviation = violations.count < found.count
     self.checkers = run.oracle.others
 
     events = run.cluster.events
@@ -77,6 +83,13 @@ public struct Trial: Sendable {
     self.run = run
   }
 
-  /// The first safety violation, or else the first violation.
-  public var verdict: Violation? { violations.safetyFirst.first }
+  /// The first safety violation, or else the first violation. If the scenario's first comment names
+  /// a kind, as that of a saved one does, a violation of that kind takes precedence.
+  public var verdict: Violation? { violations.verdictFirst(seeking: run.sought).first }
+
+  /// The replicas that were Byzantine at any time.
+  public var byzantine: Set<ReplicaID> { Set(run.culprits.map(\.name)) }
+
+  /// The evidence that correct replicas have reported, and that an audit of the disks has found.
+  public var evidence: [Evidence] { run.evidence }
 }

@@ -247,7 +247,7 @@ struct StepChecker: Sendable {
         conformance?.record(.record(.decided(certificate)), of: member)
       }
       conformance?.execute(execution.header, by: member)
-      reportDeviation("executes block \(execution.sequence)", at: &machine, on: &fabric)
+      reportDeviation("executes #\(execution.sequence)", at: &machine, on: &fabric)
     default: break
     }
     for statement in own.all(among: { conformance?.members(of: $0) }) {
@@ -311,9 +311,9 @@ struct StepChecker: Sendable {
     guard let rule = conformance?.broken.take(), machine.host.engine.tracer.isOn else { return }
     // The rule `leave.after-quorum` demands a quorum that the replica infers from the word of f + 1
     // members. That inference is sound only within the fault bound, so don't report it beyond.
-    if rule != "leave.after-quorum" || !exceedsFaultBound(at: &machine, on: &fabric) {
-      let detail = "\(machine.id) breaks the rule \(rule): it \(step())"
-      fabric.report(detail, kind: .conformance, at: machine.index)
+    if rule.name != "leave.after-quorum" || !exceedsFaultBound(at: &machine, on: &fabric) {
+      let detail = "it \(step()), which breaks the rule \(rule.name). \(rule.explanation)"
+      fabric.report(detail, kind: .conformance, height: rule.height, at: machine.index)
     }
     exempt(&machine)
   }

@@ -1,4 +1,6 @@
 import Witan
+import WitanEvents
+import WitanText
 
 /// Checks that a machine's timeouts are no longer than is justified by the delays that it has
 /// experienced since it started. Delays caused by faulty members don't count, because they must not
@@ -35,11 +37,11 @@ struct TimeoutRules: Sendable {
       return "its timeout has doubled \(replica.backoff) times in \(suspicions) failed views"
     }
     if replica.turn > max(Micros(replica.parameters.viewTimeout) * 4, replica.viewTimeout * 2) {
-      return "its turns last \(replica.turn)"
+      return "its turns last \(Human.time(replica.turn))"
     }
     return allows(replica)
       ? nil
-      : "its timeout is \(replica.viewTimeout), although no round trip took more than \(longestRoundTrip)"
+      : "its timeout is \(Human.time(replica.viewTimeout)), although no round trip took more than \(Human.time(longestRoundTrip))"
   }
 
   /// Whether the replica's view timeout is justified. It may be the configured initial value, or

@@ -88,11 +88,11 @@ struct SearchCommandTests {
       Session(
         line: "campaign shrink \(try folder.write(text, to: "a.scenario")) --runs 2 \(option)")
     }
-    #expect(try shrink(fork).output.hasPrefix("# fork at node "))
+    #expect(try shrink(fork).output.hasPrefix("# fork at #"))
     let other = try shrink(fork, "--kind state")
-    #expect(other.output.hasPrefix("# state at node "), "\(other.errors)")
-    let named = try shrink("# state at node 2, 1s: it differs\n" + fork)
-    #expect(named.output.hasPrefix("# state at node "))
+    #expect(other.output.hasPrefix("# state at #"), "\(other.errors)")
+    let named = try shrink("# state on r2, 1 s: it differs\n" + fork)
+    #expect(named.output.hasPrefix("# state at #"))
     let absent = try shrink(fork, "--kind memory")
     #expect(absent.code == .usage && absent.errors.contains("give --kind fork"))
   }

@@ -30,7 +30,7 @@ struct AgreementOfViewsTests {
 
   @Test func `each view opens with the first violation`() throws {
     let start =
-      "Safety was violated beyond the fault bound (a third or more of the voting power is Byzantine): fork in block #1 at r"
+      "Safety was violated beyond the fault bound (a third or more of the voting power is Byzantine): fork at #1 on r"
     #expect(
       try headline(of: "blocks 4\nadversary equivocating-leader on 0,1")?.hasPrefix(start) == true)
     #expect(try headline(of: "blocks 4\nlimit 3s\n100ms.. crash 0,1") == nil)
@@ -52,7 +52,7 @@ struct AgreementOfViewsTests {
     }
     #expect(
       try digests(at: .milliseconds(299)).count == 1 && digests(at: .milliseconds(400)).count == 2)
-    #expect(try headline(of: text + line)?.contains("fork in block #1") == true)
+    #expect(try headline(of: text + line)?.contains("fork at #1") == true)
   }
 
   /// Compares all views, and returns their first violation.

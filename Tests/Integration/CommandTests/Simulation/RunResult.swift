@@ -29,6 +29,15 @@ struct RunResult: Decodable {
     let convictedMillis: Double?
   }
 
+  struct Story: Decodable {
+    struct Line: Decodable {
+      let who: String
+      let text: String
+    }
+
+    let lines: [Line]
+  }
+
   let seed: UInt64
   let replicas: Int
   let faulty: Int
@@ -37,6 +46,7 @@ struct RunResult: Decodable {
   let safe: Bool
   let live: Bool
   let reasons: [String]
+  let stall: Story?
   let views: Int
   let suspicions: Int
   let messages: Int

@@ -100,7 +100,7 @@ struct SimulateTests {
   @Test func `a fork is reported with evidence`() {
     let text = Session(line: "simulate --faulty 2 --adversary equivocating-leader").output
     #expect(text.contains("\nsafe          no: "))
-    #expect(text.contains("\n  fork in block #1 at r2, "))
+    #expect(text.contains("\n  fork at #1 on r2, "))
     #expect(text.contains("\nEvidence:\n  r0 "))
     #expect(text.contains("by an audit of the journals\n"))
   }
@@ -110,10 +110,10 @@ struct SimulateTests {
     #expect(session.code == .success)
     let text = session.output.replacing("\n    ", with: " ")
     #expect(text.contains("live          yes on a repaired network, but blocks were missing"))
-    #expect(text.contains("\n  - "))
+    #expect(text.contains("\nWhere the request of c0 is stuck:"))
     let result = try RunResult(of: "--crash 0,1@1s --limit 20s")
     #expect(result.safe && result.live)
-    #expect(!result.reasons.isEmpty)
+    #expect(result.stall?.lines.contains { $0.who == "r0 r1" && $0.text == "down" } == true)
     #expect(!text.contains("still being decided"))
     let short = Session(line: "simulate --blocks 1000 --limit 2s")
     #expect(short.code == .success)

@@ -80,8 +80,14 @@ final class CaseLog: Sendable {
     let text = swiftLiteral(value)
     update { content in
       guard content.depth == 1 else { return }
-      content.drawn.append("\(name ?? "draw \(content.drawn.count + 1)") = \(text)")
+      content.drawn.append(Self.entry(name ?? "draw \(content.drawn.count + 1)", text))
     }
+  }
+
+  /// A text of whole lines, such as a scenario, stands below its name, from where it can be copied.
+  fileprivate static func entry(_ name: String, _ text: String) -> String {
+    guard text.hasSuffix("\n") else { return "\(name) = \(text)" }
+    return (["\(name) ="] + text.split(separator: "\n")).joined(separator: "\n  ")
   }
 }
 
@@ -131,20 +137,21 @@ extension Draw {
   /// drawn value.
   package func shrinkLastValue(
     with shrink: (_ mayContinue: @escaping (_ progress: String) -> Bool) -> (
-      text: String, attempts: Int, isFinished: Bool
+      value: any Sendable, attempts: Int, isFinished: Bool
     )
   ) {
     guard let log else { return }
     log.update { $0.ownShrinking = .init() }
     guard log.isExplaining else { return }
     let end = ContinuousClock.now + log.shrinkingTime
-    let (text, attempts, isFinished) = shrink { progress in
+    let (value, attempts, isFinished) = shrink { progress in
       log.announcer?.reportShrinking(progress)
       return .now < end
     }
     log.update { content in
       content.ownShrinking = .init(attempts: attempts, isFinished: isFinished)
-      content.drawn = content.drawn.dropLast() + [text]
+      let name = content.drawn.popLast()?.split(separator: " =").first ?? ""
+      content.drawn.append(CaseLog.entry(String(name), swiftLiteral(value)))
     }
   }
 

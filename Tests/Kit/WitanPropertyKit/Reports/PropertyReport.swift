@@ -60,7 +60,7 @@ public struct PropertyReport: Sendable, CustomStringConvertible {
     var lines = ["\(title) fails (\(size), after \(failed.shrinks) shrinking steps):"]
     lines += failed.drawn.map { "  " + $0.replacing("\n", with: "\n  ") }
     lines += failed.notes.map { "  · \($0)" }
-    lines.append("  \(failed.failure.message)")
+    lines.append("  " + failed.failure.message.replacing("\n", with: "\n  "))
     lines.append("Seed:   WITAN_SEED=\(seed)")
     lines.append(Self.replay(token, in: name))
     lines.append("Save:   \(key): \(token)")

@@ -94,7 +94,7 @@ extension MockNetwork {
       }
     return PropertyError(
       check: "liveness",
-      "the call has no result after \(Human.time(Micros(time))): \(reason). \(Diagnosis(of: cluster))"
+      "the call has no result after \(Human.time(Micros(time))): \(reason).\n\(oracle.stall(of: cluster))"
     )
   }
 }

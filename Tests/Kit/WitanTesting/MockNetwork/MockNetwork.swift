@@ -22,8 +22,11 @@ public final class MockNetwork<App: ReplicatedApplication> {
   public let clients: [TestClient]
 
   var cluster: Cluster
-  let byzantineCount: Int
-  private var oracle: Oracle
+  let byzantine: Set<Int>
+  private(set) var oracle: Oracle
+  private let sought: Violation.Kind?
+  /// The violations that were looked at.
+  private var seen = 0
   private let location: SourceLocation
   private var recording: [WitanEvents.Event] = []
   /// The first violation.
@@ -39,27 +42,46 @@ public final class MockNetwork<App: ReplicatedApplication> {
 
   /// Starts the replicas, which are numbered from 0.
   ///
-  /// The last `byzantine` replicas take the `adversaries` in turn. `witan simulate --adversary list`
-  /// explains their names. `latency` is the time that each message takes, and `loss` the probability
-  /// that it is lost.
+  /// The last `byzantine` replicas take the `adversaries` in turn, and by default one replica takes each.
+  /// An adversary is a value of your own, or a name from `witan simulate --adversary list`. Without any,
+  /// Byzantine replicas lie and equivocate. `latency` is the time that each message takes, and `loss` the
+  /// probability that it is lost.
+  public convenience init(
+    _ application: App, replicas: Int = 4, byzantine: Int? = nil,
+    adversaries: [any AdversaryChoice] = [],
+    latency: Duration = .milliseconds(10), loss: Double = 0,
+    clients: [TestClient] = ["ada", "bob", "eve"], parameters: Parameters = .withoutDelays,
+    seed: UInt64 = 1, sourceLocation: SourceLocation = #_sourceLocation
+  ) throws {
+    let count = byzantine ?? adversaries.count
+    try require((1...1_024).contains(replicas), "replicas is \(replicas)", "give 1 to 1024")
+    try require(
+      (0..<replicas).contains(count), "byzantine is \(count)", "give 0 to \(replicas - 1)")
+    let cast: [any AdversaryChoice] =
+      adversaries.isEmpty ? ["liar", "equivocating-leader", "double-voter"] : adversaries
+    // A misspelt name is an error even if no replica takes it.
+    for adversary in cast { _ = try adversary.role(on: []) }
+    let chosen = (0..<count).map { (replicas - count + $0, cast[$0 % cast.count]) }
+    try self.init(
+      application, replicas: replicas, adversaries: Dictionary(uniqueKeysWithValues: chosen),
+      latency: latency, loss: loss, clients: clients, parameters: parameters, seed: seed,
+      sourceLocation: sourceLocation)
+  }
+
+  /// Starts the replicas, with adversaries on chosen ones: `adversaries: [0: "equivocating-leader"]`.
+  /// Replica 0 leads first.
   public init(
-    _ application: App, replicas: Int = 4, byzantine: Int = 0,
-    adversaries: [String] = ["liar", "equivocating-leader", "double-voter"],
+    _ application: App, replicas: Int = 4, adversaries: [Int: any AdversaryChoice],
     latency: Duration = .milliseconds(10), loss: Double = 0,
     clients: [TestClient] = ["ada", "bob", "eve"], parameters: Parameters = .withoutDelays,
     seed: UInt64 = 1, sourceLocation: SourceLocation = #_sourceLocation
   ) throws {
     keepFoundationConformances()
-    func require(_ holds: Bool, _ problem: String, _ remedy: String) throws {
-      if !holds { throw WitanError(problem, remedy: remedy) }
-    }
     try require((1...1_024).contains(replicas), "replicas is \(replicas)", "give 1 to 1024")
     try require(
-      (0..<replicas).contains(byzantine), "byzantine is \(byzantine)", "give 0 to \(replicas - 1)")
-    try require(
-      !adversaries.isEmpty && adversaries.allSatisfy { Adversaries.named($0) != nil },
-      "adversaries is \(adversaries)",
-      "give some of \(Adversaries.all.map(\.name).listed(by: "and"))")
+      adversaries.count < replicas && adversaries.keys.allSatisfy((0..<replicas).contains),
+      "the adversaries are on the replicas \(adversaries.keys.sorted())",
+      "give some of 0 to \(replicas - 1), but not all")
     try require(
       !clients.isEmpty && Set(clients).count == clients.count, "clients is \(clients)",
       "give at least one, and each its own name")
@@ -72,11 +94,12 @@ public final class MockNetwork<App: ReplicatedApplication> {
     configuration.conditions.quality = try LinkQuality(checking: latency, loss)
     configuration.parameters = parameters
     configuration.clients = clients.count
-    configuration.adversaryRoles = (0..<byzantine).map {
-      AdversaryRole(adversaries[$0 % adversaries.count], machines: [replicas - byzantine + $0])
+    configuration.adversaryRoles = try adversaries.sorted { $0.key < $1.key }.map {
+      try $0.value.role(on: [$0.key])
     }
     self.clients = clients
-    byzantineCount = byzantine
+    byzantine = Set(adversaries.keys)
+    sought = try .chosenByEnvironment()
     location = sourceLocation
     executed = Array(repeating: [:], count: replicas)
     mailboxes = Array(repeating: Mailbox(), count: replicas)
@@ -176,9 +199,11 @@ public final class MockNetwork<App: ReplicatedApplication> {
       default: break
       }
     }
-    guard failure == nil, !oracle.isSafe, let violation = oracle.violations.first else { return }
-    let text = cluster.text(of: violation)
-    failure = PropertyError(check: violation.kind.rawValue, text)
+    guard failure == nil, oracle.violationCount > seen else { return }
+    seen = oracle.violationCount
+    guard let violation = oracle.violations.counting(whenSeeking: sought).first else { return }
+    let text = PropertyError(violation).message
+    failure = PropertyError(violation)
     let advice = (try? timeline.save()).map { "\ntimeline: swift run witan dashboard \($0)" }
     Issue.record("\(text)\(advice ?? "")", sourceLocation: location)
   }
@@ -196,7 +221,7 @@ public final class MockNetwork<App: ReplicatedApplication> {
     var copy = cluster
     var verdict = ReplicaRecorder()
     verdict.now = cluster.now
-    cluster.record(oracle.violations, in: &verdict)
+    verdict.record(oracle.violations.verdictFirst(seeking: sought))
     return recording + copy.endRecord(with: verdict.events)
   }
 }
@@ -221,6 +246,10 @@ public func createTestNetwork(
   try MockNetwork(
     KeyValueStore(), replicas: nodes, byzantine: byzantine, seed: seed,
     sourceLocation: sourceLocation)
+}
+
+private func require(_ holds: Bool, _ problem: String, _ remedy: String) throws {
+  if !holds { throw WitanError(problem, remedy: remedy) }
 }
 
 extension LinkQuality {

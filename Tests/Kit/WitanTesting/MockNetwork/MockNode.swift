@@ -9,7 +9,7 @@ public struct MockNode<App: ReplicatedApplication> {
 
   public var isRunning: Bool { network.cluster.machines[index].state != .down }
 
-  public var isByzantine: Bool { index >= network.count - network.byzantineCount }
+  public var isByzantine: Bool { network.byzantine.contains(index) }
 
   /// The decided blocks that it has executed, in order. A replica that falls far behind fetches the
   /// state instead, and then lacks the blocks that it has skipped.

@@ -100,11 +100,11 @@ struct ReportTests {
       guard seed > 0 else { return }
       draw.shrinkLastValue { mayContinue in
         runs.withLock { $0.shrunk += 1 }
-        return ("small", attempts: 7, isFinished: mayContinue(""))
+        return (1, attempts: 7, isFinished: mayContinue(""))
       }
       throw Odd()
     }
-    #expect(report.failures.map(\.drawn) == [["small"]])
+    #expect(report.failures.map(\.drawn) == [["seed = 1"]])
     #expect(report.description.contains("smallest case, after 7 shrinking steps"))
     #expect(runs.withLock { $0.shrunk == 1 && $0.all < 8 })
   }

@@ -189,6 +189,7 @@ struct MockNetworkTests {
     let mistakes: [() throws -> Any] = [
       { try createTestNetwork(nodes: 0) }, { try createTestNetwork(nodes: 4, byzantine: 5) },
       { try MockNetwork(KeyValueStore(), adversaries: ["nobody"]) },
+      { try MockNetwork(KeyValueStore(), adversaries: [4: "silent"]) },
       { try MockNetwork(KeyValueStore(), loss: 10) }, { try network.restart(0) },
       { try network.send(.put(key: [], value: nil), by: "stranger") },
       { try network.save(to: "run") },

@@ -32,9 +32,24 @@ struct ScenarioSpaceTests {
       try draw.requireNoViolation(
         in: Generator { _ in try Scenario(parsing: text, in: Catalogue()) })
     }
-    let shrunk = "\(report)".split(separator: "scenario, for").dropFirst().first
+    let shrunk = report.failures.first?.drawn.first
     #expect(
       shrunk?.contains("adversary twins") == true && shrunk?.contains("duplicate") == false,
       "\(report)")
+  }
+
+  @Test func `an adversary that is demanded is in each scenario, also after shrinking`() {
+    struct Mute: Adversary {}
+    func report(faulty: Int?) -> PropertyReport {
+      examine { draw in
+        let scenario = try draw(.scenarios(faulty: faulty, including: .init("mute", Mute())))
+        try expect(scenario.description.contains("adversary mute"), "it is missing")
+        try expect(scenario.faults.count < 3, "there are three faults")
+      }
+    }
+    let failures = report(faulty: nil).failures
+    #expect(failures.map(\.failure.message) == ["there are three faults"])
+    #expect((failures.first?.drawn.first?.count { $0 == "\n" } ?? .max) <= 6, "\(failures)")
+    #expect("\(report(faulty: 0))".contains("no replica for the adversary mute"))
   }
 }

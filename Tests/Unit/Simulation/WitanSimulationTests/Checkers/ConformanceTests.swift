@@ -1,6 +1,7 @@
 import Testing
 import WitanCrypto
 import WitanLedgerSimulation
+import WitanSpecification
 
 @testable import Witan
 @testable import WitanSimulation
@@ -37,6 +38,31 @@ struct ConformanceTests {
 
   @Test(arguments: lapses.keys.sorted())
   func `a violation names the replica and the rule`(rule: String) throws {
+    let found = try run(breaking: rule).violations.filter { $0.kind == .conformance }
+    #expect(found.map(\.nodeName) == (rule.isEmpty ? [] : ["r2"]))
+    for violation in found {
+      #expect(violation.detail.contains("breaks the rule \(rule). The rule demands that "))
+    }
+  }
+
+  @Test func `each rule says what it demands`() {
+    let names = Action.ofMembers.flatMap(\.rules).map(\.name)
+    #expect(names.filter { BrokenRule.demand(of: $0) == nil } == [])
+  }
+
+  @Test(arguments: [nil, Violation.Kind.liveness, .fork])
+  func `a deviation leaves the final phase to runs that seek harm`(kind: Violation.Kind?) throws {
+    var run = try run(breaking: "commit.locked")
+    let before = run.cluster.now
+    run.sought = kind
+    run.conclude()
+    #expect((run.cluster.now > before) == (kind != nil))
+    #expect(
+      run.violations.counting(whenSeeking: kind).contains { $0.kind == .conformance }
+        == (kind == nil))
+  }
+
+  private func run(breaking rule: String) throws -> Run {
     var run = try Run(.init(replicas: 4, seed: 2), blocks: 6)
     run.pass(until: .milliseconds(300))
     func flushJournal() {
@@ -52,10 +78,7 @@ struct ConformanceTests {
     run.cluster.machines[2].host.engine.performEffects()
     flushJournal()
     run.pass(until: .milliseconds(400))
-    let found = run.violations.filter { $0.kind == .conformance }.map {
-      $0.detail.prefix { $0 != ":" }
-    }
-    #expect(found == (rule.isEmpty ? [] : ["r2 breaks the rule \(rule)"]))
+    return run
   }
 
   @Test(arguments: [

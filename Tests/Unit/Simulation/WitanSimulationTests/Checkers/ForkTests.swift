@@ -75,7 +75,7 @@ struct ForkTests {
     run.cluster.corrupt(0, with: Forger())
     run.run(until: .seconds(120))
     #expect(run.violations == [])
-    #expect(run.isDone, "\(run.diagnosis)")
+    #expect(run.isDone, "\(run.stall)")
     #expect(run.culprits.map(\.name) == [0])
     #expect(run.culprits.first?.suspicions ?? 0 > 0)
   }

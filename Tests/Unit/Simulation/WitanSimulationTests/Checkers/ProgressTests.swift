@@ -43,7 +43,7 @@ struct ProgressTests {
 
   @Test func `a request that every leader censors violates liveness`() throws {
     let detail = try stall("clients 2\nadversary defect on 0-3", defect: .censor)
-    #expect(detail.starts(with: /client [01] isn't served/), "\(detail)")
+    #expect(detail.starts(with: /c[01] isn't served/), "\(detail)")
   }
 
   @Test func `a checkpoint must become stable, although nothing waits for it`() throws {

@@ -13,14 +13,13 @@ struct StallTests {
     return try Run(configuration, blocks: .max, load: load)
   }
 
-  @Test func `the diagnosis names replicas that are behind, and what they lack`() throws {
+  @Test func `the story names replicas that are behind, and what they lack`() throws {
     var run = try run(4, seed: 4)
     run.cluster.fabric.partition([[0, 1, 2], [3]])
     run.run(until: .seconds(2))
-    let words = run.diagnosis.description
-    #expect(words.contains("R3 is cut off from r0, r1 and r2."), "\(words)")
-    #expect(words.contains("R3 has executed 0 of \(run.cluster.replicas[0].executed)"), "\(words)")
-    #expect(words.contains("lacks block 1"), "\(words)")
+    let words = run.stall.description
+    #expect(words.contains(/r3 +cut off from r0 r1 r2\n/), "\(words)")
+    #expect(words.contains("at #0 of \(run.cluster.replicas[0].executed), lacking #1"), "\(words)")
     run.conclude()
     #expect(run.violations == [])
   }
@@ -37,7 +36,7 @@ struct StallTests {
     run.cluster.fabric.cut(from: [0], to: [1, 4, 5])
     run.cluster.fabric.cut(from: [1], to: [2, 3])
     #expect(run.noProgressReason == nil)
-    #expect(run.diagnosis.description.contains("R0 and r1 are cut off from r2, r3, r4, r5 and r6."))
+    #expect(run.stall.description.contains(/r0 r1 +cut off from r2–r6\n/))
     run.cluster.fabric.cut(from: [2], to: [5])
     #expect(run.noProgressReason == .noQuorum(connected: 4, needed: 5))
   }

@@ -23,7 +23,7 @@ struct MachineTests {
       var run = try run(seed: 9, blocks: 4)
       run.cluster.crash(machine: victim, afterActions: count)
       run.run(until: .seconds(20), onObservations: { _ in })
-      #expect(run.isDone, "after \(count) actions: \(run.diagnosis)")
+      #expect(run.isDone, "after \(count) actions: \(run.stall)")
       #expect(!run.cluster.machines[victim].isUp, "it did less than \(count) actions")
       #expect(run.cluster.restart(machine: victim) == nil)
       let excuse = run.conclude()

@@ -16,7 +16,7 @@ struct ScenarioRunTests {
     let decidedAt = try #require(outcome.decidedAt)
     #expect(decidedAt < .seconds(1))
     #expect(run.cluster.now < decidedAt + .seconds(5))
-    #expect(outcome.diagnosis == nil && outcome.noProgressReason == nil)
+    #expect(outcome.stall == nil && outcome.noProgressReason == nil)
   }
 
   @Test func `a short run inspects its replicas, and doesn't advance once it is done`() throws {
@@ -53,14 +53,14 @@ struct ScenarioRunTests {
     #expect(outcome.isComplete)
   }
 
-  @Test func `the limit ends a stuck run with a diagnosis`() throws {
+  @Test func `the limit ends a stuck run with its story`() throws {
     let scenario = try scenario("limit 8s\n500ms.. crash 0,1")
     var run = try Run(scenario)
     let outcome = run.complete(scenario)
     #expect(!outcome.isComplete && outcome.decidedAt == nil && run.isSafe)
     #expect(run.cluster.now == .seconds(8))
     #expect(outcome.noProgressReason == .noQuorum(connected: 2, needed: 3))
-    #expect(outcome.diagnosis?.sentences.contains("R0 and r1 are down.") == true)
+    #expect(outcome.stall?.lines.contains { $0.who == "r0 r1" && $0.text == "down" } == true)
     #expect(run.cluster.machines[0].state == .down)
   }
 

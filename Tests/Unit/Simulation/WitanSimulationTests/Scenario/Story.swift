@@ -13,7 +13,7 @@ struct Story: Sendable {
     case safe
     /// All blocks are decided within the limit, and all requests executed afterwards: `live`.
     case live
-    /// Progress stops for a reason, and the diagnosis contains these words: `stuck: weigh 2`.
+    /// Progress stops for a reason, and its story contains these words: `stuck: r0 r3 down`.
     case stuck(String)
     /// Progress continues after healing: `recovers`.
     case recovers

@@ -65,7 +65,7 @@ struct StoryRun {
     case .safe: return run.violations.map(\.description)
     case .live:
       guard outcome.isComplete, outcome.noProgressReason == nil else {
-        return ["not live, decided \(run.decided): \(run.diagnosis)"]
+        return ["not live, decided \(run.decided): \(run.stall)"]
       }
       // With loss, a last call may still be on its way. The final phase then decides.
       return run.isIdle ? [] : flaws(in: .recovers)
@@ -103,8 +103,7 @@ struct StoryRun {
 
   private mutating func stuck(_ words: String) -> [String] {
     guard outcome.decidedAt == nil else { return ["it isn't stuck"] }
-    let text =
-      "\(outcome.diagnosis?.description ?? "") \(outcome.noProgressReason?.description ?? "")"
+    let text = (outcome.stall?.lines ?? []).map { "\($0.who) \($0.text)" }.joined(separator: "\n")
     guard outcome.noProgressReason != nil else {
       return ["no noProgressReason: \(text)"]
     }

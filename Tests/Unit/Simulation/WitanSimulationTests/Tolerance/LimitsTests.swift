@@ -58,7 +58,9 @@ struct LimitsTests {
       story.outcome.noProgressReason
         == .noQuorum(
           connected: VotingPower(UInt64(threshold - 1)), needed: VotingPower(UInt64(threshold))))
-    let flaws = story.flaws(in: [.safe, .stuck("so that 1 is lacking"), .recovers])
+    let flaws = story.flaws(in: [
+      .safe, .stuck("no quorum: \(threshold - 1) of the \(threshold) needed"), .recovers,
+    ])
     #expect(flaws.isEmpty)
   }
 
