@@ -30,7 +30,7 @@ PAGES = {
     "Ledger": ("", {"^(.*)# exits with 1": r"if \1; then false; fi",
                     "witan node backup": r"sleep 2; \g<0>", "witan cluster --data (bad|lazy)": r"stop; \g<0>"}),
     "Fuzzing": (f"ln -s '{top}/Tests' .; mkdir parts", {
-        "10m": "2s --shrink 10", r"(witan campaign --count) 100000(.*) #.*": r"for INDEX in {1..64}; do \1 64\2; done"}),
+        "^git .*": "", "--count (20|60)\\b": "--count 3", "10m": "2s --shrink 10", r"(witan campaign --count) 100000(.*) #.*": r"for INDEX in {1..64}; do \1 64\2; done"}),
     "Nodes": ("", {".* submit colour blue": r"\g<0>; sleep 1"}),
     "Protocol": ("witan cluster --data net; witan client --cluster net submit colour blue", {}),
     "QuickStart": (f"ln -s '{top}/Tests' .", {
