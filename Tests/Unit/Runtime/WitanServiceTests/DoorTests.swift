@@ -306,9 +306,10 @@ private struct Visitor {
       let request = RawConnection.request("POST /", token: Office.ada, body: call.text)
       // A repeated ticket waits for nothing but its first attempt, so no other limit applies to it.
       // Send more of them than the server has connections.
-      for _ in 0..<(flood == .ticket ? 5_000 : 1_100) {
+      for index in 0..<(flood == .ticket ? 5_000 : 1_100) {
         try RawConnection(to: door.address).send(request)
-        await Task.yield()
+        // Each time, the test may have to wait for other tests that occupy the cooperative pool.
+        if index.isMultiple(of: 500) { await Task.yield() }
       }
       while try await door("app_getKey").text != "-32005" {
         try RawConnection(to: door.address).send(request)
