@@ -149,7 +149,7 @@ extension BrokenRule {
           facts.isCorrect[$0] && model.value(named: "lastAsked", of: $0) >= before
         }
         return
-          "Of the correct members, \(names(asking)) had asked for \(view(before)) or a later one."
+          "Of the correct members, \(names(asking)) had asked for the view before, or a later one."
       case "select.proved-locks":
         let signer = model.variable("m")
         let lock = shownLock(in: facts.signers[signer] ?? 0)

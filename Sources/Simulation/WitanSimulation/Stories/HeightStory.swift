@@ -19,17 +19,21 @@ struct HeightStory {
       return nil
     }
     let all = log.entries.filter { $0.time <= violation.time }
-    // A rule about views names no height. Its story is that of the replica's next block.
+    // A rule about views or the journal names no height. Its story is that of the replica's next
+    // block, or of its last one if the next hasn't begun.
     let last = all.last { $0.node == violation.node && $0.step.completesHeight }?.height
-    let height =
-      violation.sequence != 0 ? violation.sequence : (last ?? context.genesis.firstHeight).next
+    let next = (last ?? context.genesis.firstHeight).next
+    let isBegun = all.contains { $0.height == next } || all.last?.height == nil
+    let height = violation.sequence != 0 ? violation.sequence : isBegun ? next : last ?? next
     let start = all.firstIndex {
       context.isCorrect($0.node)
         && ($0.height == height || $0.height == height.previous && $0.step.completesHeight)
     }
+    // A restart may explain a step long after it.
+    let restart = all.lastIndex { $0.node == violation.node && $0.step == .restarted }
     // A faulty leader's proposal comes before the first step of a correct replica.
     entries = all.enumerated().filter {
-      $1.height == height || $1.height == nil && $0 >= start ?? 0
+      $1.height == height || $1.height == nil && $0 >= start ?? 0 || $0 == restart
     }.map(\.element)
     digests = Set(entries.flatMap { $0.step.digests(at: height) })
     self.log = log
@@ -106,7 +110,7 @@ struct HeightStory {
   private func words(for entry: Entry) -> String {
     switch entry.step {
     case .proposed(let block): "proposed \(name(block))"
-    case .accepted(let block): "accepted \(name(block))"
+    case .accepted(let block): "accepted \(name(block))\(replaced(by: entry))"
     case .refused(let block, let reason): "refused \(name(block)): \(reason)"
     case .sentPrepare(let block): "sent a prepare for \(name(block))"
     case .locked(let block): "locked \(name(block))"
@@ -128,6 +132,18 @@ struct HeightStory {
     case .restarted: "restarted"
     case .lostJournal: "lost the journal"
     }
+  }
+
+  /// The words for another block that the replica had accepted in the same view, if any.
+  private func replaced(by entry: Entry) -> String {
+    for earlier in entries.prefix(while: { $0.number < entry.number }).reversed()
+    where earlier.node == entry.node {
+      // Views begin anew with each epoch.
+      if case .enteredEpoch = earlier.step { break }
+      guard case .accepted(let block) = earlier.step, earlier.view == entry.view else { continue }
+      return earlier.step == entry.step ? "" : " IN PLACE OF \(name(block))"
+    }
+    return ""
   }
 
   private func shown(_ locks: [StepLog.ShownLock], above stable: SequenceNumber) -> String {

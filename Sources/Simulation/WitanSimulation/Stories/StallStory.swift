@@ -176,6 +176,7 @@ struct StallStory {
       let help = log.repetitions[node]
       return "at #\(replica.executed) of \(most), lacking \(lack); sent \(help.statuses) statuses, "
         + "and got \(help.decisions) decisions and \(help.states) offers of a state"
+        + (log.sentDecisions == 0 ? "; nobody has sent a decision in this run" : "")
     }
     guard let slot = replica.slotProgress.first(where: { $0.sequence == next }) else {
       return "at #\(most), with no proposal for #\(next)"

@@ -64,6 +64,8 @@ struct StepLog: Sendable {
   private var histories = [History<Entry>(limit: kept), History<Entry>(limit: kept)]
   private(set) var count: UInt64 = 0
   private(set) var repetitions: [Repetitions]
+  /// The decisions that machines have sent to others in the whole run.
+  private(set) var sentDecisions = 0
   private(set) var requests: [Int: OpenRequest] = [:]
   /// The members of each epoch, with the number of the first entry that belongs to it.
   private var epochs: [(since: UInt64, epoch: Epoch, members: Membership)]
@@ -167,7 +169,9 @@ struct StepLog: Sendable {
         proposals: newView.body.proposals.count)
       return (step, statement.view, nil)
     case .status(let status) where !status.body.probe.isAnswer: repetitions[node].statuses += 1
-    case .decision: if let helped { repetitions[helped].decisions += 1 }
+    case .decision:
+      sentDecisions += 1
+      if let helped { repetitions[helped].decisions += 1 }
     case .manifest: if let helped { repetitions[helped].states += 1 }
     default: break
     }
