@@ -120,7 +120,7 @@ export function timeline({ tools } = {}) {
     const hadFocus = details.contains(document.activeElement)
     fill(details, item && h('p', {}, h('strong', {}, item.kind == 'VIOLATION' ? item.words : history.describe(item))),
       item && isArrival(item) && h('p', {}, contentOf(item, history)), h('p.hint', {}, heading),
-      rows.length ? rows.slice(0, 40).map(row => button([h('time', {}, clock(row.time, history, 1000)), row.kind == 'STORY' ? row.words : history.describe(row)], null, () => open(row))) : none)
+      rows.length ? rows.slice(0, 40).map(row => button([h('time', {}, row.when ?? clock(row.time, history, 1000)), row.kind == 'STORY' ? row.words : history.describe(row)], null, () => open(row))) : none)
     if (hadFocus) canvas.focus({ preventScroll: true })
   }
 

@@ -114,7 +114,10 @@ package struct ClusterTimeline: EventView {
         "block": .unsigned($0.block?.rawValue ?? 0), "words": .string($0.text),
         "heading": .optional($0.story?.heading, JSON.string),
         "story": .list($0.story?.lines ?? []) {
-          ["time": .unsigned($0.time.rawValue), "words": .string($0.words)]
+          [
+            "time": .unsigned($0.time.rawValue), "when": .string(Human.time($0.time)),
+            "words": .string($0.words),
+          ]
         },
       ]
     }
