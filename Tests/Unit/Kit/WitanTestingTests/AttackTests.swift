@@ -105,6 +105,16 @@ private struct Census: ReplicatedApplication {
     }
   }
 
+  @Test func `a fork under an application is told as a story`() async throws {
+    let text = await issues {
+      try await attack(
+        Log(), steps: [Step(by: "ada", [1])],
+        scenario: "blocks 1\nadversary equivocating-leader on 0,1")
+    }
+    #expect(text.contains("What happened at #1 (* is Byzantine):"), "\(text)")
+    #expect(text.matches(of: /r[23] +DECIDED \w{8}, on the commits of r0\* r1\*/).count == 2)
+  }
+
   @Test func `own adversaries and checkers run in a scenario`() async throws {
     struct Mute: Adversary {
       func send(_ message: Message, to audience: Audience, _ context: inout AdversaryContext) {}

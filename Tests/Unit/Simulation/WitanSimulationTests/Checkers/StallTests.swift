@@ -24,6 +24,19 @@ struct StallTests {
     #expect(run.violations == [])
   }
 
+  @Test func `the story says so as long as no replica has ever helped another`() throws {
+    var run = try run(4, seed: 4)
+    for hasHelped in [false, true] {
+      run.cluster.fabric.partition([[0, 1, 2], [3]])
+      run.run(until: run.cluster.now + .seconds(1))
+      let words = run.stall.description
+      #expect(words.contains("lacking #"), "\(words)")
+      #expect(words.contains("nobody has sent a decision") != hasHelped, "\(words)")
+      run.cluster.fabric.partition([[0, 1, 2, 3]])
+      run.run(until: run.cluster.now + .seconds(3))
+    }
+  }
+
   @Test func `a link that loses all messages counts as cut`() throws {
     var run = try run(4, seed: 5)
     run.cluster.fabric.set(LinkQuality(loss: 1), from: [2, 3], to: [0, 1])
