@@ -16,24 +16,24 @@ struct StatusRounds: Sendable {
   /// the round number could skip some peers for ever, because an idle replica asks only in some
   /// rounds.
   var manifestQueries = 0
-  /// The first seat that receives the next status.
-  private var firstAsked = 0
-  /// The number of times that all seats have received a status.
-  private var laps = 0
+  /// The number of statuses so far, including the regular ones.
+  private var statuses = 0
+
+  /// The number of statuses in a row that together reach all members. If one status isn't enough,
+  /// the last one of a pass reaches the first member again, which is the last of the next pass.
+  static func statusesPerPass(among members: Int) -> Int {
+    members <= StatusBody.seatsAsked ? 1 : members / StatusBody.seatsAsked + 1
+  }
 
   /// The seats (indices of members) that receive the next status: all of a small network, and the
   /// next few of a large one. The caller takes them modulo `count`.
   mutating func nextSeats(among count: Int) -> Range<Int> {
-    let asked = StatusBody.seatsAsked
-    let first = firstAsked % count
-    firstAsked = first + (count > asked ? asked : 1)
-    // Start each pass over the members one seat later. Only the first receivers of a status are
-    // asked for blocks, and without the shift these would always be the same few members if the
-    // number of members is a multiple of `seatsAsked`.
-    if count > asked, firstAsked >= count {
-      laps += 1
-      firstAsked = laps % count
-    }
-    return first..<first + min(count, asked)
+    let asked = min(count, StatusBody.seatsAsked)
+    let (pass, step) = statuses.quotientAndRemainder(dividingBy: Self.statusesPerPass(among: count))
+    statuses += 1
+    // Start each pass one seat later. Only the first receivers of a status are asked for blocks, and
+    // without the shift these would always be the same few members.
+    let first = (pass + step * asked) % count
+    return first..<first + asked
   }
 }
