@@ -26,7 +26,7 @@ extension Replica {
       if slot.isAnchored, let lock = slot.lock, lock.view < votedView, !lock.isDecided {
         return "\(sequence) is anchored in view \(votedView) by a lock of view \(lock.view)"
       }
-      if slot.isPrepared, slot.state != .valid {
+      if slot.isPrepared, slot.proposedBlock != nil, slot.state != .valid {
         return "\(sequence) is prepared without a positive verdict"
       }
       if slot.isDecided, slot.lock == nil { return "\(sequence) is decided without a lock" }

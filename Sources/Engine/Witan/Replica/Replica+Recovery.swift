@@ -133,9 +133,6 @@ extension Replica {
     guard case .prepared(let certificate)? = window[sequence].lock, certificate.view == view,
       certificate.header.digest == digest, extendsLockedChain(certificate.header)
     else { return }
-    // This replica prepared the block before the restart, so mark it as valid and prepared here.
-    // `advanceSlots` might not get to that, because an earlier slot may end the view first.
-    window[sequence].proposal?.state = .valid
     window[sequence].isPrepared = true
     window[sequence].isAnchored = true
     let commit = sign(.commit, view: view, sequence: sequence, digest: digest)
