@@ -85,7 +85,14 @@ struct CampaignRun {
         output.note("seed \(record.seed): \(failure.detail)")
       }
       return journal?.loss == nil
+    } unfinished: { seed in
+      output.note("seed \(seed) is still running; repeat it with \(command(repeating: seed))")
     }
+  }
+
+  private func command(repeating seed: UInt64) -> String {
+    "witan campaign --profile \(plan.profile.rawValue)\(plan.isFree ? " --free" : "")"
+      + plan.constraints.map { " --\($0.name) \($0.value)" }.joined() + " --seed \(seed) --count 1"
   }
 
   /// Shrinks the first failure of each kind.
@@ -117,13 +124,10 @@ struct CampaignRun {
       let name = "\(plan.profile.rawValue)-\(kind.rawValue)-\(failure.seed).scenario"
       let path = folder == "." ? name : "\(folder)/\(name)"
       let text = summary.shrunk[kind]?.scenario ?? failure.scenario
-      let options =
-        "--profile \(plan.profile.rawValue)\(plan.isFree ? " --free" : "")"
-        + plan.constraints.map { " --\($0.name) \($0.value)" }.joined()
       let detail = summary.shrunk[kind]?.violation.description ?? failure.detail
       let story = """
         # \(detail.split(separator: "\n").joined(separator: " "))
-        # Found by witan campaign \(options) --seed \(failure.seed) --count 1
+        # Found by \(command(repeating: failure.seed))
 
         """
       do {

@@ -12,10 +12,11 @@ package struct OrderedWork: Sendable {
   package init(size: Int? = nil) { self.size = size ?? SystemThread.processors }
 
   /// Runs tasks until none is left or `deliver` returns false. One thread at a time calls `tasks`;
-  /// `deliver` is called on the caller's thread.
+  /// `deliver` is called on the caller's thread. So is `observe`, with the tasks that are running, at
+  /// least ten times a second.
   package func run<Task: Sendable, Result: Sendable>(
     _ tasks: @escaping () -> Task?, by body: @escaping @Sendable (Task) -> Result,
-    deliver: (Task, Result) throws -> Bool
+    deliver: (Task, Result) throws -> Bool, observe: ([Task]) -> Void = { _ in }
   ) throws {
     let queue = TaskQueue(tasks: tasks, lead: 64 * size, body: body)
     let pool = try WorkerPool(threads: size)
@@ -24,7 +25,11 @@ package struct OrderedWork: Sendable {
       pool.finish()
     }
     for _ in 0..<max(1, size) { pool.submit { queue.work() } }
-    while let (task, result) = queue.next(), try deliver(task, result) {}
+    while true {
+      observe(queue.running)
+      guard let next = queue.next(until: SystemClock.uptime + .milliseconds(100)) else { continue }
+      guard let (task, result) = next, try deliver(task, result) else { return }
+    }
   }
 }
 
@@ -44,20 +49,22 @@ package struct WorkRange {
 }
 
 extension OrderedWork {
-  /// Runs tasks like ``run(_:by:deliver:)``, with a progress bar that shows the speed and the
-  /// remaining time. After ctrl-C, tasks that have begun are still delivered.
+  /// Runs tasks like ``run(_:by:deliver:observe:)``, with a progress bar that shows the speed and the
+  /// remaining time. After ctrl-C or the deadline, tasks that have begun are still delivered, and
+  /// `unfinished` is first called for each of those that are still running.
   package func run<Task: Sendable, Result: Sendable>(
     _ title: String, _ range: WorkRange, _ output: Output, _ tasks: @escaping () -> Task?,
-    by body: @escaping @Sendable (Task) -> Result, deliver: (Task, Result) throws -> Bool
+    by body: @escaping @Sendable (Task) -> Result, deliver: (Task, Result) throws -> Bool,
+    unfinished: (Task) -> Void = { _ in }
   ) throws {
     let start = Stopwatch.wall.nanoseconds
     let progress = output.progress(title)
     var done = range.done
     let deadline = range.deadline ?? .max
     let isInterrupted = output.isInterrupted
-    try run({ Stopwatch.wall.nanoseconds < deadline && !isInterrupted() ? tasks() : nil }, by: body)
-    {
-      task, result in
+    let isOver = { Stopwatch.wall.nanoseconds >= deadline || isInterrupted() }
+    var hasEnded = false
+    try run({ isOver() ? nil : tasks() }, by: body) { task, result in
       done += 1
       let now = Stopwatch.wall.nanoseconds
       let speed = Double(done - range.done) / max(1e-9, Double(now - start) / 1e9)
@@ -70,6 +77,10 @@ extension OrderedWork {
         detail: "\(Human.number(speed)) per second"
           + (left.map { ", \(Human.time(nanoseconds: $0 * 1e9)) left" } ?? ""))
       return try deliver(task, result)
+    } observe: { running in
+      guard !hasEnded, isOver() else { return }
+      hasEnded = true
+      for task in running { unfinished(task) }
     }
     progress.finish()
   }
@@ -82,6 +93,7 @@ private final class TaskQueue<Task: Sendable, Result: Sendable>: Sendable {
     var taken = 0
     var delivered = 0
     var hasMore = true
+    var running: [(number: Int, task: Task)] = []
     var results: [Int: (Task, Result)] = [:]
   }
 
@@ -102,7 +114,10 @@ private final class TaskQueue<Task: Sendable, Result: Sendable>: Sendable {
   func work() {
     while let (number, task) = take() {
       let result = body(task)
-      state.enter { $0.results[number] = (task, result) }
+      state.enter { state in
+        state.running.removeAll { $0.number == number }
+        state.results[number] = (task, result)
+      }
     }
   }
 
@@ -113,17 +128,21 @@ private final class TaskQueue<Task: Sendable, Result: Sendable>: Sendable {
         state.hasMore = false
         return .some(nil)
       }
+      state.running.append((state.taken, task))
       state.taken += 1
       return (state.taken - 1, task)
     }
   }
 
-  /// The next result in the order of the tasks; nil after the last.
-  func next() -> (Task, Result)? {
-    state.wait { state in
+  var running: [Task] { state.enter { $0.running.map(\.task) } }
+
+  /// The next result in the order of the tasks. The inner value is nil after the last one, and the
+  /// outer one if the time has come first.
+  func next(until uptime: Micros) -> (Task, Result)?? {
+    state.wait(until: uptime) { state -> (Task, Result)?? in
       if let next = state.results.removeValue(forKey: state.delivered) {
         state.delivered += 1
-        return next
+        return .some(next)
       }
       return state.hasMore || state.delivered < state.taken ? nil : .some(nil)
     }

@@ -156,6 +156,14 @@ struct CampaignTests {
     #expect((1..<10_000).contains(count))
   }
 
+  @Test func `a scenario that outlasts the campaign is named with its command, and counts`() throws
+  {
+    let session = Session(line: "campaign --replicas 25 --seed 7 --jobs 1 --for 20ms --json")
+    let command = "witan campaign --profile default --replicas 25 --seed 7 --count 1"
+    #expect(session.errors.contains("seed 7 is still running; repeat it with \(command)\n"))
+    #expect(try JSON(parsing: session.output)["scenarios"]?.unsigned == 1)
+  }
+
   @Test func `states that weren't reached are listed`() {
     #expect(campaign("--count 1 --details").output.contains(#/false-state +never/#))
   }
