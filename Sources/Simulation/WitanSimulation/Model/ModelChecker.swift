@@ -8,7 +8,7 @@ struct ModelChecker: Checker {
   private(set) var findings = Findings()
   private(set) var model: StoreModel
   /// Copies of the model after each of the latest blocks, to check reads that were answered from
-  /// those states.
+  /// those states. They lack the list of events, which begins like that of `model`.
   private var recent: [StoreModel] = []
   private var budgets: [UInt32] = []
   private var reads: [CallName: ClientCall] = [:]
@@ -27,6 +27,7 @@ struct ModelChecker: Checker {
     let expected = model.execute(execution)
     if recent.count == StateChecker.statesKept { recent.removeFirst() }
     recent.append(model)
+    recent[recent.count - 1].events = []
     let results = application.output.replies.map { (try? CallResult.all(in: $0)) ?? [] }
     var problem: String?
     if let (found, wanted) = zip(results, expected).first(where: { $0 != $1.results }) {
@@ -54,6 +55,7 @@ struct ModelChecker: Checker {
         case .success(let outcome) = finished.result, !outcome.isOrdered,
         var state = recent.last(where: { $0.block == outcome.block })
       else { return }
+      state.events = model.events
       // Members answer a read within the budget of their present epoch, which may be later than the
       // epoch of the state that they read. So accept a result that is right for any budget so far.
       for budget in [state.parameters.requestBudget] + budgets where outcome.results.count == 1 {

@@ -109,7 +109,8 @@ extension StoreModel {
 
   private mutating func emit(_ event: [UInt8]) throws {
     try pay(1)
-    data.events.append((event, block))
+    events.replaceSubrange(data.eventCount..., with: [(event, block)])
+    data.eventCount += 1
   }
 
   private mutating func setAlarm(_ script: Script, after delay: Duration) throws {

@@ -44,7 +44,7 @@ extension StoreModel {
   private func accepts(_ result: CallResult, after cursor: EventCursor, of reader: PublicKey)
     -> Bool
   {
-    let count = UInt64(data.events.count)
+    let count = UInt64(data.eventCount)
     if case .aborted(.eventsLost(let oldest)) = result {
       return cursor < oldest && oldest.number + Mixed.keptEvents <= count
     }
@@ -52,11 +52,11 @@ extension StoreModel {
       batch.latest.number == count, cursor < batch.cursor, batch.cursor <= batch.latest
     else { return false }
     let shown = (Int(cursor.number)..<Int(batch.cursor.number)).filter {
-      Mixed.shows(data.events[$0].event, to: reader)
+      Mixed.shows(events[$0].event, to: reader)
     }
     return batch.events.elementsEqual(shown) { emitted, index in
-      emitted.event == data.events[index].event && emitted.cursor.number == index + 1
-        && emitted.cursor.block == data.events[index].block
+      emitted.event == events[index].event && emitted.cursor.number == index + 1
+        && emitted.cursor.block == events[index].block
     }
   }
 
@@ -65,7 +65,7 @@ extension StoreModel {
   /// reveal its contents.
   func difference(to application: Deployment) -> String? {
     guard application.deadline == deadline else { return "the time of the next alarm" }
-    guard (try? application.snapshot.eventCursor.number) == UInt64(data.events.count) else {
+    guard (try? application.snapshot.eventCursor.number) == UInt64(data.eventCount) else {
       return "the number of events"
     }
     for range in Self.tables {

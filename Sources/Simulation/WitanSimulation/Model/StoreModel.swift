@@ -18,7 +18,7 @@ struct StoreModel: Sendable {
     /// The encoded keys and values of all tables' rows. This includes the rows that `items` holds
     /// in decoded form.
     var rows: [[UInt8]: [UInt8]] = [:]
-    var events: [(event: [UInt8], block: SequenceNumber)] = []
+    var eventCount = 0
     var alarms: [Alarm] = []
     var alarmCount = 0
     /// The storage that counts against the quota.
@@ -26,6 +26,9 @@ struct StoreModel: Sendable {
   }
 
   var data = Data()
+  /// All events so far, of which only the first `data.eventCount` count. The list grows without a
+  /// limit, so copying it with `data` for each call would take quadratic time.
+  var events: [(event: [UInt8], block: SequenceNumber)] = []
   private(set) var revision = 1
   var parameters: Parameters
   private(set) var block: SequenceNumber = 0
