@@ -261,7 +261,11 @@ struct FinalPhase {
     var busy = members.flatMap { node in
       run.cluster.machines[node].host.busyResources.map { (node: node, name: $0) }
     }
-    try demand(within: limit, or: .leak) { phase in
+    // Adversaries may have left endless claims behind. Each can keep a solver busy for a second, and
+    // for another with each 500,000 steps of its budget, as `Documentation/Build/Claims.md` says.
+    let waiting = members.map { run.cluster.machines[$0].host.waitingRequests }.max() ?? 0
+    let claimTime = Micros.seconds(1) + .seconds(1) * UInt64(parameters.claimBudget) / 500_000
+    try demand(within: limit + claimTime * UInt64(waiting), or: .leak) { phase in
       busy.removeAll { !phase.run.cluster.machines[$0.node].host.busyResources.contains($0.name) }
       return busy.first.map { "\(phase.run.cluster.name(of: $0.node)) doesn't reset \($0.name)" }
     }
