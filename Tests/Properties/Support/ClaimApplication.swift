@@ -89,10 +89,20 @@ struct ClaimApplication {
       signer: authority.signer(client), chain: genesis.digest)
   }
 
-  func block(_ requests: [Request], height: SequenceNumber = 1, by proposer: UInt32 = 0) -> Block {
-    Block(
+  /// A block with a quorum's endorsements of these requests, by default of all.
+  func block(
+    _ requests: [Request], height: SequenceNumber = 1, by proposer: UInt32 = 0,
+    endorsing endorsed: [Request]? = nil
+  ) -> Block {
+    let endorsements = (endorsed ?? requests).flatMap { request in
+      (UInt32(0)..<3).map {
+        Statement.endorsement(of: request.digest, in: 0, at: 1)
+          .signed(by: ReplicaID($0), with: authority.signer(UInt64($0)), chain: genesis.digest)
+      }
+    }
+    return Block(
       height: height, previous: .zero, proposer: ReplicaID(proposer), timestamp: 1, epoch: 0,
-      requests: requests)
+      requests: requests, endorsements: endorsements)
   }
 
   var ledger: Ledger {
@@ -108,17 +118,19 @@ struct ClaimApplication {
     if let response = host.respond(to: question) { return response }
     while let run = host.claims.nextJob(), let claim = run.claim as? Claim {
       host.claims.onJobFinished(run, with: solver.rulings(on: [claim])[0])
-      if let again = host.nextSolvedQuestion() { return host.respond(to: again) }
+      if let again = host.claims.nextSolvedRequest() { return host.respond(to: .offer(again)) }
     }
-    return host.nextSolvedQuestion().flatMap { host.respond(to: $0) }
+    return host.claims.nextSolvedRequest().flatMap { host.respond(to: .offer($0)) }
   }
 
-  /// The application's verdict on a block.
+  /// The application's verdict on a block, in which a quorum of members like this one has endorsed
+  /// each request that it could prove.
   mutating func verdict(on block: Block) -> Verdict? {
-    guard
-      case .validated(_, let verdict)? = respond(
-        to: .validate(block))
-    else { return nil }
+    let proved = block.requests.filter {
+      if case .proved? = respond(to: .offer($0)) { true } else { false }
+    }
+    let endorsed = self.block(block.requests, endorsing: proved)
+    guard case .validated(_, let verdict)? = respond(to: .validate(endorsed)) else { return nil }
     return verdict
   }
 

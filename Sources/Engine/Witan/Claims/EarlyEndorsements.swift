@@ -1,7 +1,8 @@
 /// Members' statements that they have proved a request, for requests that aren't in the mempool,
 /// typically because they haven't arrived yet. Only the latest ones from each member are kept.
 struct EarlyEndorsements: Sendable {
-  private static let limit = 256
+  /// The most that are kept of one sender. Those that it forwards with a request must all fit.
+  static func limit(among members: Int) -> Int { max(256, members) }
 
   private var endorsements: [ReplicaID: [SignedStatement]] = [:]
 
@@ -15,7 +16,7 @@ struct EarlyEndorsements: Sendable {
     _ endorsement: SignedStatement, from sender: ReplicaID, among members: Membership
   ) {
     guard members.seat(of: sender) != nil else { return }
-    let limit = max(Self.limit, members.count)
+    let limit = Self.limit(among: members.count)
     let others = endorsements[sender, default: []].filter {
       $0.signer != endorsement.signer || $0.statement.digest != endorsement.statement.digest
     }

@@ -2,19 +2,20 @@
 struct EndorsementTally: Sendable {
   /// The signed statements, at most one from each member.
   private(set) var statements: [SignedStatement] = []
-  /// The members that are known to have the request, because they have proved it. Retransmissions
-  /// of the request skip them.
-  var informed: [ReplicaID] = []
-  /// The time at which this replica next retransmits its endorsement and the request. Nil until its
-  /// own solver has checked the request, or a quorum has proved it.
+  /// Whether this replica's own solver has proved the request. A statement with its signature
+  /// doesn't show that: a faulty member can return one that an earlier, wrong solver has caused.
+  var isProved = false
+  /// The time at which this replica next asks for the missing statements. Nil until its own solver
+  /// has checked the request.
   var due: Micros?
+  /// The time between two such rounds, which grows with each.
+  var pause: Micros = 0
   /// The time at which this replica declines the request, unless a quorum has proved it by then.
   var deadline: Micros = 0
 
   /// Adds a statement. Of two by one signer, keeps the one whose time is nearer to `now`, so that a
   /// faulty member can't spoil a recent statement by relaying an old one.
   mutating func add(_ endorsement: SignedStatement, at now: Timestamp) {
-    if !informed.contains(endorsement.signer) { informed.append(endorsement.signer) }
     guard let index = statements.firstIndex(where: { $0.signer == endorsement.signer }) else {
       return statements.append(endorsement)
     }
@@ -30,6 +31,20 @@ struct EndorsementTally: Sendable {
   /// statements of the present epoch count, because a member's earlier key may have been stolen.
   func signers(in epoch: Epoch, within tolerance: Micros, of now: Timestamp) -> [ReplicaID] {
     statements.filter { $0.statement.epoch == epoch && $0.skew(at: now) <= tolerance }.map(\.signer)
+  }
+
+  /// The most recent statements that form a quorum, or none if all together don't.
+  func quorum(of members: Membership, in epoch: Epoch, at now: Timestamp) -> [SignedStatement] {
+    guard !statements.isEmpty else { return [] }
+    let recentFirst = statements.filter { $0.statement.epoch == epoch }.sorted {
+      ($0.skew(at: now), $0.signer) < ($1.skew(at: now), $1.signer)
+    }
+    var power: VotingPower = 0
+    for (index, statement) in recentFirst.enumerated() {
+      power += members.power(of: CollectionOfOne(statement.signer))
+      if members.quorum.isReached(by: power) { return Array(recentFirst[...index]) }
+    }
+    return []
   }
 }
 

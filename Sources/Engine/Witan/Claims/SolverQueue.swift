@@ -1,4 +1,4 @@
-/// Claims that wait for a worker of the solver. Senders get equal time, and the requests and blocks
+/// Claims that wait for a worker of the solver. Senders get equal time, and the requests
 /// of one sender have one claim each checked in rotation.
 struct SolverQueue: Sendable {
   struct Item: Sendable {
@@ -6,7 +6,7 @@ struct SolverQueue: Sendable {
     let digest: Digest
   }
 
-  /// The claims of one request or block, and its places in the lanes of its senders.
+  /// The claims of one request, and its places in the lanes of its senders.
   private struct Entry: Sendable {
     var items: ArraySlice<Item> = []
     var tickets: [FairQueue<Sender, Digest>.Ticket] = []
@@ -19,7 +19,7 @@ struct SolverQueue: Sendable {
     queue.laneCount(where: { !senders.contains($0) }) > 0
   }
 
-  /// Adds claims of the request or block `subject`.
+  /// Adds claims of the request `subject`.
   mutating func append(_ items: [Item], of subject: Digest, for senders: [Sender]) {
     guard !items.isEmpty else { return }
     entries[subject, default: Entry()].items += items

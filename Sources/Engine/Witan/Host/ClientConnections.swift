@@ -41,7 +41,7 @@ struct ClientConnections {
     waiting[request, default: []].insert(connection)
     let ticket = unanswered.append((request, connection), of: address(of: connection))
     open[connection]?.tickets[request] = ticket
-    if let old = unanswered.evict(beyond: places, oldest: true) {
+    if let old = unanswered.evict(beyond: places, oldest: { _ in true }) {
       forget(old.request, of: old.connection)
     }
   }

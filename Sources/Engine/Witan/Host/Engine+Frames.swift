@@ -44,7 +44,7 @@ extension Engine {
     switch (checked.result, label.source) {
     case (.message(let message), _):
       if !message.isRelayed { recordStatistics(message.value, of: label.sender) }
-      onMessage(message, from: label.sender)
+      onMessage(message)
     case (.request(let request), .client(let connection)):
       onClientRequest(request.value, over: connection, from: label.sender)
     case (.query(let query), .client(let connection)): enqueueQuery(query.value, from: connection)

@@ -13,7 +13,7 @@ package struct MemoryBound: Sendable {
 
     // A replica that is behind keeps the decided blocks of two windows. Incomplete proposals add
     // nothing, because each stands in for the block of a slot that is still empty.
-    add("blocks", 2 * parameters.windowBytes)
+    add("blocks", 2 * Int(parameters.window) * parameters.largestBlockBytes(among: members))
 
     // Execution pauses while the unsaved changes exceed the size of the largest checkpoint. By
     // then, the changes for one more checkpoint may have been made.
@@ -24,6 +24,8 @@ package struct MemoryBound: Sendable {
     add("pages being written", max(StateJob.memoryBytes, 4 * StateJobs.storeLimit))
     add("the journal's queue", 2 * parameters.queueBytes)
     add("waiting requests", mempool.byteLimit + AdmissionLimits.requests * Self.requestOverhead)
+    let endorsements = AdmissionLimits.requests + EarlyEndorsements.limit(among: members)
+    add("their endorsements", members * endorsements * SignedStatement.footprint)
 
     // A decoded frame with many tiny operations takes more memory than its bytes. Decoding stops at
     // `Bounds.blockBytes`, so that much is added.
@@ -35,7 +37,7 @@ package struct MemoryBound: Sendable {
       AdmissionLimits.queries.bytes + AdmissionLimits.openQueries * Bounds.queryBytes)
     add("replies", RecentReplies.byteLimit + AdmissionLimits.requests * Self.entryBytes)
 
-    let early = EarlyMessages(peers: 0, parameters: parameters).byteBound
+    let early = EarlyMessages(peers: members, parameters: parameters).byteBound
     let served = StateTransfer.breadth * Bounds.chunkBytes
     add("early messages and served pages", (members - 1) * (early + served))
     // Besides the cache, there are the latest refuted requests, and one for each member's evidence.

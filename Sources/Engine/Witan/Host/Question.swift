@@ -4,8 +4,9 @@
 public enum Question: Sendable {
   /// May this request be proposed?
   case offer(Request)
-  /// These requests were admitted earlier and wait for a proposal again, in this order. The list
-  /// contains all waiting requests of the clients concerned. Needs no response.
+  /// Add these requests to the end of the queue for proposals, in this order. They have just been
+  /// endorsed, or this leader has taken them from its queue in vain. In that case the list contains
+  /// all waiting requests of the clients concerned. Needs no response.
   case returned([Request])
   /// Forget the requests or blocks with these digests: the requests no longer need to be admitted
   /// or proposed, and the blocks no longer need to be validated. Needs no response.
@@ -32,6 +33,15 @@ public enum Question: Sendable {
     public static let blocks = Topics(rawValue: 2)
     public static let queries = Topics(rawValue: 4)
     public static let all = Topics(rawValue: 0xFF)
+  }
+
+  /// The digest of the request or block that is being checked.
+  package var subject: Digest? {
+    switch self {
+    case .offer(let request): request.digest
+    case .validate(let block): block.digest
+    default: nil
+    }
   }
 
   var topics: Topics {

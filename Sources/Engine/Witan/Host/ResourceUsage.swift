@@ -39,7 +39,6 @@ extension Host {
       "the reads of pages": engine.reads.count != 0,
       "the postponed questions": !engine.postponed.isEmpty,
       "the solver's places": hosted.claims.running != 0 || hosted.claims.count != 0,
-      "the open blocks": !hosted.openBlocks.isEmpty,
       // Ignore validations of blocks that are already decided. Their questions were withdrawn, so
       // the application's verdict may never come, although a late one would still be accepted.
       "the awaited verdicts": replica.awaitedVerdicts.contains {
@@ -71,9 +70,14 @@ extension Engine {
     let blocks = replica.window.blocks
     let slots = max(8, parameters.window)
     var seen: Set<Digest> = []
-    let bytes = (blocks + gate.journal.fold.slots.flatMap(\.blocks)).reduce(0) {
-      $0 + (seen.insert($1.digest).inserted ? $1.footprint : 0)
+    let distinct = (blocks + gate.journal.fold.slots.flatMap(\.blocks)).filter {
+      seen.insert($0.digest).inserted
     }
+    let bytes = distinct.reduce(0) { $0 + $1.footprint }
+    // Without endorsements, their allowance would only hide an excess of requests.
+    let blockBytes =
+      distinct.allSatisfy(\.endorsements.isEmpty)
+      ? Int(parameters.blockByteLimit) : parameters.largestBlockBytes(among: replica.members.count)
     let sessionBound =
       UInt64(parameters.sessionLimit) + (2 * parameters.window + 1)
       * UInt64(parameters.blockRequestLimit) * UInt64(1 + Bounds.replyBytes / 4_096)
@@ -92,7 +96,7 @@ extension Engine {
         "unsaved bytes", replica.execution.unsaved.dropLast().reduce(0, +),
         atMost: UInt64(parameters.largestCheckpointBytes)),
       .init("blocks", blocks.count, atMost: (2 * peers + 6) * parameters.window),
-      .init("bytes of blocks", bytes, atMost: 2 * slots * UInt64(parameters.blockByteLimit)),
+      .init("bytes of blocks", bytes, atMost: 2 * slots * UInt64(blockBytes)),
       .init("bytes that wait for the journal", gate.waitingBytes, atMost: UInt64(gate.byteLimit)),
       .init("awaited verdicts", replica.awaitedVerdicts.count, atMost: parameters.window),
       .init("uncertified checkpoints", replica.checkpoints.candidateCount, atMost: checkpoints + 1),

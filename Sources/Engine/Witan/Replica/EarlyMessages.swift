@@ -23,7 +23,7 @@ struct EarlyMessages: Sendable {
   init(peers: Int, parameters: Parameters) {
     messageQuota = 3 * Int(parameters.window)
     // Each peer may store two full blocks, or a whole window of small ones.
-    byteQuota = 2 * Int(parameters.blockByteLimit) + 256 * Int(parameters.window)
+    byteQuota = 2 * parameters.largestBlockBytes(among: peers) + 256 * Int(parameters.window)
     kept = Array(repeating: [], count: peers)
     positions = Array(repeating: [], count: peers)
     bytes = Array(repeating: 0, count: peers)

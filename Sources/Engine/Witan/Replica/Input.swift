@@ -8,7 +8,7 @@ enum Input: Sendable {
   /// The host's summary of the waiting requests has changed.
   case demand(Demand)
   /// The response to `.assemble`: the requests of the next block.
-  case proposal([Request])
+  case proposal([BlockEntry])
   /// The application's response to `.validate`.
   case response(Response)
   /// The response to `.execute`. If a checkpoint follows the block, `checkpointBytes` is the size

@@ -5,6 +5,8 @@ public enum Bounds {
   public static let blockBytes = 8 << 20
   /// The maximum number of requests in a block.
   public static let blockRequests = 65_536
+  /// The maximum number of endorsements in a block: those of the largest network for one request.
+  public static let blockEndorsements = Membership.memberLimit
   /// The maximum number of operations in a request.
   public static let operations = 4_096
   /// The maximum size of an operation.

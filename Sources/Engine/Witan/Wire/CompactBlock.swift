@@ -5,12 +5,15 @@ public struct CompactBlock: StatementBody {
   public let header: BlockHeader
   /// The digests of all requests, in order.
   public let digests: [Digest]
+  /// All endorsements of the block. A backup can't be relied on to have any of them.
+  public let endorsements: [SignedStatement]
   /// The requests of the block that are sent in full. The receiver has to supply the others.
   public let included: [Request]
 
   public init(_ block: Block, including included: [Request]) {
     header = block.header
     digests = block.requests.map(\.digest)
+    endorsements = block.endorsements
     self.included = included
   }
 
@@ -19,16 +22,19 @@ public struct CompactBlock: StatementBody {
   public func encode(to writer: inout ByteWriter) {
     writer.write(header)
     writer.write(digests)
+    writer.write(endorsements)
     writer.write(included)
   }
 
-  /// Decodes a compact block. Throws if the digests don't match the header, or if an included
-  /// request isn't among the digests.
+  /// Decodes a compact block. Throws if the digests and endorsements don't match the header, or if
+  /// an included request isn't among the digests.
   public init(from reader: inout ByteReader) throws(FormatError) {
     header = try reader.read()
     digests = try reader.readArray(
       "requests of a block", limit: Bounds.blockRequests, minimumSize: Digest.byteCount)
-    guard header.payload == Block.payload(of: digests) else { throw .invalid("block's payload") }
+    endorsements = try Block.endorsements(from: &reader)
+    let payload = Block.payload(of: digests, endorsements: endorsements)
+    guard header.payload == payload else { throw .invalid("block's payload") }
     included = try Block.requests(from: &reader, limit: digests.count)
     // The leader's signature covers an included request only through `digests`. Refuse any other
     // request here, or the verifier could blame the leader for one that it never signed.

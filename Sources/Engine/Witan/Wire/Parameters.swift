@@ -79,6 +79,19 @@ public struct Parameters: Hashable, Sendable, Canonical {
     Int(clamping: window.multipliedClamped(by: UInt64(blockByteLimit)))
   }
 
+  /// The most endorsements in a block: one of each member for each request, but no more than a
+  /// backup can verify in about 50 ms. They don't count towards `blockByteLimit`, and those of one
+  /// request always fit, so each admitted request fits into a block.
+  package func endorsementLimit(among members: Int) -> Int {
+    let requests = min(Int(blockRequestLimit), Int(blockByteLimit) / Request.footprint(of: [[0]]))
+    return min(members * requests, max(members, 1_024))
+  }
+
+  /// The largest ``Block/footprint``.
+  func largestBlockBytes(among members: Int) -> Int {
+    Int(blockByteLimit) + endorsementLimit(among: members) * SignedStatement.footprint
+  }
+
   /// How many sequences ahead a client sets the expiry of a new request. This is less than the
   /// session horizon, so that replicas that are a window behind accept the request, too. A long
   /// lifetime helps: the later a request expires, the more sessions can be evicted before it is

@@ -124,6 +124,8 @@ public struct SignedStatement: Equatable, Sendable {
   }
 
   static let encodedSize = 8 + 8 + 8 + 32 + 4 + 64
+  /// The memory that a statement takes in a list.
+  static let footprint = 136
 
   /// Decodes everything after the kind, which the caller has already read as the frame's tag.
   init(_ kind: StatementKind, from reader: inout ByteReader) throws(FormatError) {

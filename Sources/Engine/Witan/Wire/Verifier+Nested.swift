@@ -14,7 +14,44 @@ extension Verifier {
     guard request.isSigned(chain: chain, scheme: scheme) else { throw .badClientSignature }
   }
 
-  /// Checks the size of a block and its requests' signatures.
+  /// Checks the size of a block, and the signatures of its requests and endorsements.
+  func checkContent(of block: Block, members: Membership) throws(MessageError) {
+    try checkContent(block.requests, under: parameters(of: members))
+    try check(block.endorsements, of: block.requests.lazy.map(\.digest), in: block.header)
+  }
+
+  /// Checks that each request of a block has either no endorsements, or those of a quorum of the
+  /// block's epoch. Only the application knows which requests need them. Correct members endorse
+  /// nothing else, so a faulty leader can't pad a block with them.
+  ///
+  /// Their times aren't checked. A faulty member could otherwise choose a time that a correct leader
+  /// still accepts, and its backups don't.
+  private func check(
+    _ endorsements: [SignedStatement], of requests: some Sequence<Digest>, in header: BlockHeader
+  ) throws(MessageError) {
+    guard !endorsements.isEmpty else { return }
+    guard let members = members(of: header.epoch) else { throw .unknownEpoch(header.epoch) }
+    guard endorsements.count <= parameters(of: members).endorsementLimit(among: members.count)
+    else {
+      throw .overLimit("endorsements of a block")
+    }
+    var signers: [Digest: SeatSet] = [:]
+    for signed in endorsements {
+      guard signed.statement.kind == .endorsement, signed.statement.epoch == header.epoch,
+        let seat = verifiedSeat(of: signed, in: members),
+        signers[signed.statement.digest, default: SeatSet()].insert(seat)
+      else { throw .improper("a block with an invalid or repeated endorsement") }
+    }
+    for request in requests {
+      guard let seats = signers.removeValue(forKey: request) else { continue }
+      guard members.quorum.isReached(by: members.power(of: seats)) else {
+        throw .improper("a block with too few endorsements of a request")
+      }
+    }
+    guard signers.isEmpty else { throw .improper("a block with endorsements of another request") }
+  }
+
+  /// Checks the size of a block's requests, and their signatures.
   func checkContent(_ requests: [Request], under parameters: Parameters) throws(MessageError) {
     try checkLimits(of: requests, under: parameters)
     for request in requests { try check(request, under: parameters) }
@@ -43,7 +80,7 @@ extension Verifier {
   func check(_ proposal: Sealed<Block>, seat: Seat, members: Membership) throws(MessageError) {
     try checkLeaderAndHeader(
       proposal.signed, of: proposal.body.header, seat: seat, members: members)
-    try checkContent(proposal.body.requests, under: parameters(of: members))
+    try checkContent(of: proposal.body, members: members)
   }
 
   /// Checks a compact proposal, as far as that is possible without the omitted requests.
@@ -56,6 +93,7 @@ extension Verifier {
       throw .overLimit("requests of a block")
     }
     try checkContent(proposal.body.included, under: parameters(of: members))
+    try check(proposal.body.endorsements, of: proposal.body.digests, in: proposal.body.header)
   }
 
   private func checkLeaderAndHeader(

@@ -133,10 +133,11 @@ public struct Verifier: Sendable {
   public func verify(
     _ message: Message, from peer: ReplicaID
   ) throws(MessageError) -> Verified<Message> {
-    guard let signer = message.signed?.signer, signer != peer else { return try verify(message) }
-    guard message.mayBeRelayed else { throw .relayed }
+    let isRelayed = message.signed?.signer ?? peer != peer
+    guard !isRelayed || message.mayBeRelayed else { throw .relayed }
     var verified = try verify(message)
-    verified.isRelayed = true
+    verified.sender = peer
+    verified.isRelayed = isRelayed
     return verified
   }
 
@@ -254,7 +255,7 @@ public struct Verifier: Sendable {
       guard query.body.indices.count <= parameters(of: members).blockRequestLimit else {
         throw .overLimit("requests of a block")
       }
-    case .block(let sealed): try checkContent(sealed.body.requests, under: parameters(of: members))
+    case .block(let sealed): try checkContent(of: sealed.body, members: members)
     case .viewChange(let viewChange): try check(viewChange, members: members)
     case .newView(let newView): try check(newView, seat: seat, members: members)
     case .fetchViewChanges(let query):
@@ -272,7 +273,8 @@ public struct Verifier: Sendable {
     _ compact: Verified<Message>, with requests: [Request]
   ) throws(MessageError) -> Verified<Message> {
     guard case .compactPrePrepare(let proposal) = compact.value,
-      let block = Block(proposal.body.header, requests: requests)
+      let block = Block(
+        proposal.body.header, requests: requests, endorsements: proposal.body.endorsements)
     else { throw .contradictory("the block's requests") }
     let epoch = proposal.statement.epoch
     guard let members = members(of: epoch) else { throw .unknownEpoch(epoch) }

@@ -1,7 +1,7 @@
 import Witan
 
-/// A block together with the claims of its requests, which each replica proves before it votes for
-/// the block.
+/// A block together with the claims of its requests, which a quorum must prove before the block is
+/// proposed.
 ///
 /// The type is also a collection of those claims, so it can be submitted as one transaction to a
 /// network that runs ``ClaimLog``. The leader then puts the claims into a block of its own.

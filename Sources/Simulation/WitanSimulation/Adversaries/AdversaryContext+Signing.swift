@@ -101,13 +101,20 @@ extension Digest {
 }
 
 extension Block {
+  /// A block with other fields. New requests keep the endorsements that this block has for them.
   func with(
     previous: Digest? = nil, proposer: ReplicaID? = nil, timestamp: Timestamp? = nil,
-    epoch: Epoch? = nil, requests: [Request]? = nil
+    epoch: Epoch? = nil, requests: [Request]? = nil, endorsements: [SignedStatement]? = nil
   ) -> Block {
-    Block(
+    let kept = requests.map { Set($0.map(\.digest)) }
+    return Block(
       height: header.height, previous: previous ?? header.previous,
       proposer: proposer ?? header.proposer, timestamp: timestamp ?? header.timestamp,
-      epoch: epoch ?? header.epoch, requests: requests ?? self.requests)
+      epoch: epoch ?? header.epoch, requests: requests ?? self.requests,
+      endorsements: endorsements
+        ?? self.endorsements.filter { kept?.contains($0.statement.digest) ?? true })
   }
+
+  /// Whether the header commits to the block's requests and endorsements.
+  var matchesHeader: Bool { with().digest == digest }
 }

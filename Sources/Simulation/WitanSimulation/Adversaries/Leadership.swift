@@ -91,6 +91,8 @@ struct InvalidProposer: Adversary {
     case 4: return maybeEmpty.with(timestamp: Timestamp(max(1, parentTime.rawValue) - 1))
     case 5: return maybeEmpty.with(proposer: context.others.first)
     case 6: return maybeEmpty.with(epoch: header.epoch.next)
+    case 7 where !block.endorsements.isEmpty:
+      return block.with(endorsements: context.draw.chance(0.5) ? [] : block.endorsements.dropLast())
     default:
       number += 1
       let operations =

@@ -7,23 +7,16 @@ import Witan
 /// a correct node                      only if
 /// ----------------------------------  ---------------------------------------------------------
 /// says that it has proved a request   its own solver proves all claims
-/// proposes a request with claims      a quorum of the epoch has said so
-/// accepts a block with that request   one of these two holds, and no claim is false
+/// accepts a block with claims         it has a quorum's endorsements of each, and none is false
 /// refuses a request for good          a claim is false
 /// says that a call will never run     no request with the call can run, even if it is sent again
 /// ```
 struct ClaimChecker: Checker {
-  private struct Endorsement: Hashable {
-    let request: Digest
-    let epoch: Epoch
-  }
-
   var context: CheckerContext
   private(set) var findings = Findings()
   private(set) var reached = Milestones()
   private var memberships: [Epoch: Membership]
   private var claims: [Digest: [ModelClaim]] = [:]
-  private var endorsers: [Endorsement: Set<ReplicaID>] = [:]
   private var calls: [CallName: [[UInt8]]] = [:]
   /// The last request that each client signed. It may still run unless it has expired, or its
   /// number has been used.
@@ -70,9 +63,6 @@ struct ClaimChecker: Checker {
       for request in execution.requests { usedNumbers[request.client] = request.number }
     case .sent(.endorsement(let endorsement), _) where endorsement.signer == context.names[machine]:
       let digest = endorsement.statement.digest
-      endorsers[Endorsement(request: digest, epoch: endorsement.statement.epoch), default: []]
-        .insert(
-          endorsement.signer)
       reached.insert(.claimProved)
       if !proves(claims[digest] ?? [], machine) {
         return "it vouches for a claim that it hasn't proved"
@@ -82,7 +72,7 @@ struct ClaimChecker: Checker {
       return "it refuses a request for good, although its claims are true"
     case .validated(let block, .valid):
       for request in block.requests where !claims(of: request).isEmpty {
-        if let problem = problem(inAccepting: request, in: block.header, by: machine) {
+        if let problem = problem(inAccepting: request, in: block, by: machine) {
           return problem
         }
       }
@@ -91,26 +81,22 @@ struct ClaimChecker: Checker {
     return nil
   }
 
-  private mutating func problem(
-    inAccepting request: Request, in header: BlockHeader, by machine: Int
-  )
+  private mutating func problem(inAccepting request: Request, in block: Block, by machine: Int)
     -> String?
   {
     let claims = claims(of: request)
     guard claims.allSatisfy(\.isTrue) else { return "it accepts a block with a false claim" }
-    let own = context.names[machine]
-    let isProved = proves(claims, machine)
-    if isProved, header.proposer != own { return nil }
-    if !isProved { reached.insert(.claimEndorsed) }
-    // Count the correct members that have announced an endorsement, and all faulty ones. Also count
-    // this machine if its solver proves the claims: its announcement may still wait for a journal
-    // write.
-    let correct = endorsers[Endorsement(request: request.digest, epoch: header.epoch)] ?? []
-    let all = context.names.filter {
-      correct.contains($0) || context.isFaulty($0) || $0 == own && isProved
+    let endorsers = block.endorsements.filter {
+      $0.statement.digest == request.digest && $0.statement.epoch == block.header.epoch
+    }.map(\.signer)
+    if !proves(claims, machine) {
+      reached.insert(.claimEndorsed)
+      if endorsers.contains(context.names[machine]) {
+        return "it vouches for a claim that it hasn't proved"
+      }
     }
-    guard memberships[header.epoch]?.hasQuorum(all) == false else { return nil }
-    return "it \(isProved ? "proposes" : "accepts") a request whose claims no quorum has proved"
+    guard memberships[block.header.epoch]?.hasQuorum(endorsers) == false else { return nil }
+    return "it accepts a request whose claims no quorum has proved"
   }
 
   private mutating func observe(_ event: Observation.Event, client: Int) -> String? {

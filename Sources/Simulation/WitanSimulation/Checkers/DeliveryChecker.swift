@@ -86,7 +86,7 @@ struct DeliveryChecker: Checker {
       return nil
     }
     lastChecked = block
-    guard block.with(requests: block.requests).digest == block.digest else {
+    guard block.matchesHeader else {
       return "it validates a block whose header names other requests"
     }
     guard let limits = parameters[block.header.epoch],

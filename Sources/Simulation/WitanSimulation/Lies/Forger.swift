@@ -30,6 +30,11 @@ struct Forger {
     }
     let indices = part.children.count == original.children.count ? part.children.indices : 0..<0
     for index in indices { repair(&part.children[index], from: original.children[index]) }
+    if let old = Self.payload(of: original), let new = Self.payload(of: part), old != new,
+      draw.chance(0.95)
+    {
+      replace(old, by: new, in: &part.children[0])
+    }
     for index in indices where !part.children[index].hasSameContent(as: original.children[index]) {
       guard let old = Self.digest(of: original.children[index]),
         let new = Self.digest(of: part.children[index]), old != new, draw.chance(0.95)
@@ -66,15 +71,21 @@ struct Forger {
     repair(&part, from: before)
   }
 
+  /// For a block or its compact form, the payload that its header must name.
+  private static func payload(of part: WirePart) -> Digest? {
+    guard part.value is Block || part.value is CompactBlock, part.children.count >= 3 else {
+      return nil
+    }
+    let requests = part.children[1].children.compactMap {
+      $0.value(as: Request.self)?.digest ?? (try? Digest(decoding: $0.bytes))
+    }
+    let endorsements = part.children[2].children.compactMap { $0.value(as: SignedStatement.self) }
+    return Block.payload(of: requests, endorsements: endorsements)
+  }
+
   /// The digest by which other parts refer to this one.
   private static func digest(of part: WirePart) -> Digest? {
-    if part.type == ObjectIdentifier([Request].self) {
-      return Block.payload(of: part.children.compactMap { $0.value(as: Request.self)?.digest })
-    }
-    if part.type == ObjectIdentifier([Digest].self) {
-      return Block.payload(of: part.children.compactMap { try? Digest(decoding: $0.bytes) })
-    }
-    return part.value(as: BlockHeader.self)?.digest ?? part.value(as: Membership.self)?.digest
+    part.value(as: BlockHeader.self)?.digest ?? part.value(as: Membership.self)?.digest
       ?? part.value(as: CheckpointSummary.self)?.digest
       ?? (part.shape == .record ? part.value as? any StatementBody : nil)?.statementDigest
   }

@@ -145,8 +145,10 @@ extension Message {
     switch self {
     case .prePrepare(let sealed), .block(let sealed):
       for request in sealed.body.requests { visit(request.signature) }
+      for endorsement in sealed.body.endorsements { visit(endorsement.signature) }
     case .compactPrePrepare(let sealed):
       for request in sealed.body.included { visit(request.signature) }
+      for endorsement in sealed.body.endorsements { visit(endorsement.signature) }
     case .request(let request): visit(request.signature)
     case .decision(let sealed): sealed.body.certificate.commits.signatures.forEach(visit)
     case .manifest(let sealed):

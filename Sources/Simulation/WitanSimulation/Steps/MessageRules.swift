@@ -28,8 +28,12 @@ struct MessageRules {
     switch message {
     case .prePrepare(let proposal):
       check(proposal.signed, proposing: proposal.body.header, with: proposal.body.requests)
+      check(
+        proposal.body.endorsements, of: proposal.body.requests.map(\.digest),
+        in: proposal.statement.epoch)
     case .compactPrePrepare(let proposal):
       check(proposal.signed, proposing: proposal.body.header, with: proposal.body.included)
+      check(proposal.body.endorsements, of: proposal.body.digests, in: proposal.statement.epoch)
     case .viewChange(let change): check(change)
     case .newView(let newView): check(newView)
     case .decision(let decision): check(decision.body.certificate, of: decision.body.block.header)
@@ -61,7 +65,9 @@ struct MessageRules {
   // MARK: Signatures and digests, wherever they are
 
   private mutating func check(_ part: WirePart, in message: Message) {
-    if case .feed(let feed) = message, let signed = part.value(as: SignedStatement.self) {
+    if case .feed(let feed) = message, let signed = part.value(as: SignedStatement.self),
+      signed == feed.signed
+    {
       demand(
         signed.statement.isSigned(
           signed.signature, by: feed.body.key, chain: genesis.digest, scheme: scheme),
@@ -94,8 +100,7 @@ struct MessageRules {
         "its client has signed each request")
     } else if let block = part.value(as: Block.self) {
       demand(
-        block.with(requests: block.requests).digest == block.digest,
-        "the header covers the requests")
+        block.matchesHeader, "the header covers the requests")
     } else if let change = part.value(as: EpochChange.self) {
       demand(
         change.certificate.endsEpoch && change.certificate.summary.members == change.members.digest,
@@ -166,6 +171,23 @@ struct MessageRules {
         && requests.map(\.footprint).reduce(0, +) <= limits.blockByteLimit
         && requests.allSatisfy { $0.footprint <= limits.requestByteLimit },
       "a block is within the limits")
+  }
+
+  private mutating func check(
+    _ endorsements: [SignedStatement], of requests: [Digest], in epoch: Epoch
+  ) {
+    demand(
+      endorsements.count <= max(1_024, members(of: epoch)?.count ?? 0),
+      "a block is within the limits")
+    let groups = Dictionary(grouping: endorsements, by: \.statement.digest)
+    for (request, signed) in groups.sorted(by: { $0.key < $1.key }) {
+      demand(requests.contains(request), "a block has endorsements only of its own requests")
+      demand(
+        signed.allSatisfy { $0.statement.kind == .endorsement && $0.statement.epoch == epoch },
+        "a block has only endorsements of its epoch")
+      demand(Set(signed.map(\.signer)).count == signed.count, "a block has no endorsement twice")
+      demandQuorum(of: signed, in: epoch)
+    }
   }
 
   private mutating func check(_ certificate: CommitCertificate, of header: BlockHeader) {

@@ -20,6 +20,12 @@ enum Example {
     return blocks
   }()
 
+  /// The first block, with a quorum's endorsements of its first request.
+  private static let endorsed = Block(
+    height: 1, previous: network.chain, proposer: 0, timestamp: 1, epoch: 0,
+    requests: blocks[0].requests,
+    endorsements: (0...2).map { vote(.endorsement, for: blocks[0].requests[0].digest, by: $0) })
+
   // MARK: Certificates
 
   /// A checkpoint after the first block.
@@ -92,7 +98,8 @@ enum Example {
         network.seal(.fetchViewChanges, ViewChangeQuery(wanted: named), view: 2, by: 1)),
       .compactPrePrepare(
         network.seal(
-          .prePrepare, CompactBlock(blocks[0], including: blocks[0].requests), sequence: 1, by: 0)),
+          .prePrepare, CompactBlock(endorsed, including: endorsed.requests), sequence: 1, by: 0)),
+      .prePrepare(network.seal(.prePrepare, endorsed, sequence: 1, by: 0)),
       .fetchRequests(
         network.seal(.fetchRequests, MissingRequests(indices: [0]), sequence: 1, by: 1)),
       .block(network.seal(.block, blocks[0], sequence: 1, by: 2)),

@@ -102,7 +102,7 @@ private struct QueueModel {
   }
 
   mutating func evict(beyond room: Int, oldest: Bool) throws(FindingError) {
-    while let item = queue.evict(beyond: room, oldest: oldest) {
+    while let item = queue.evict(beyond: room, oldest: { _ in oldest }) {
       let sizes = sizes
       let lane = lanes[item.sender]
       try expect(

@@ -47,7 +47,15 @@ public struct BlockExaminer: Sendable {
     case .claim(let index, .repeated(let other)), .claim(let index, .conflict(let other, _)):
       return (error, [owners[other], owners[index]])
     case .claim(let index, _): return (error, [owners[index]])
-    case .tooManyClaims, .blockBudget: return (error, Array(requests.indices))
+    case .tooManyClaims, .blockBudget, .unendorsed: return (error, Array(requests.indices))
+    }
+  }
+
+  /// The index of the first request that has claims, but none of a block's endorsements.
+  func firstUnendorsed(of requests: [Request], among endorsements: [SignedStatement]) -> Int? {
+    let endorsed = Set(endorsements.map(\.statement.digest))
+    return requests.firstIndex {
+      !endorsed.contains($0.digest) && (try? claims(of: [$0]))?.isEmpty == false
     }
   }
 
@@ -114,6 +122,8 @@ public enum BlockError: Error, Hashable, Sendable, CustomStringConvertible {
   case blockBudget(UInt64, limit: UInt64)
   /// The claim at this index is invalid.
   case claim(Int, ClaimError)
+  /// A request with claims has no endorsements.
+  case unendorsed
 
   public var description: String {
     switch self {
@@ -121,6 +131,7 @@ public enum BlockError: Error, Hashable, Sendable, CustomStringConvertible {
     case .blockBudget(let budget, let limit):
       "its claims ask for \(budget) together; at most \(limit) is allowed"
     case .claim(let index, let error): "claim \(index): \(error)"
+    case .unendorsed: "it has no endorsements of a request with claims"
     }
   }
 
@@ -136,6 +147,7 @@ public enum BlockError: Error, Hashable, Sendable, CustomStringConvertible {
     case .claim(_, .repeated): InvalidBlockError(code: 22, "it has a claim twice")
     case .claim(_, .conflict): InvalidBlockError(code: 23, "two claims spend the same thing")
     case .claim(_, .refuted): InvalidBlockError(code: 25, "a claim is refuted")
+    case .unendorsed: InvalidBlockError(code: 26, "a claim has no endorsements")
     }
   }
 }

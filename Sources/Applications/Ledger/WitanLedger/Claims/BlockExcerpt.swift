@@ -6,6 +6,8 @@ public struct BlockExcerpt: Equatable, Sendable, Canonical {
   public let header: BlockHeader
   /// The digests of all requests of the block.
   public let digests: [Digest]
+  /// All endorsements of the block, which show that it has none of some request.
+  public let endorsements: [SignedStatement]
   /// The indices of the included requests, ascending.
   public let indexes: [Int]
   /// The included requests.
@@ -15,6 +17,7 @@ public struct BlockExcerpt: Equatable, Sendable, Canonical {
   public init(_ block: Block, at indexes: [Int]) {
     header = block.header
     digests = block.requests.map(\.digest)
+    endorsements = block.endorsements
     self.indexes = Set(indexes).intersection(block.requests.indices).sorted()
     requests = self.indexes.map { block.requests[$0] }
   }
@@ -22,6 +25,7 @@ public struct BlockExcerpt: Equatable, Sendable, Canonical {
   public func encode(to writer: inout ByteWriter) {
     writer.write(header)
     writer.write(digests)
+    writer.write(endorsements)
     writer.writeCount(indexes.count)
     for (position, request) in zip(indexes, requests) {
       writer.write(UInt32(position))
@@ -34,9 +38,11 @@ public struct BlockExcerpt: Equatable, Sendable, Canonical {
   public init(from reader: inout ByteReader) throws(FormatError) {
     header = try BlockHeader(from: &reader)
     digests = try reader.readFixedArray("requests of a block", limit: Bounds.blockRequests)
-    var hash = SHA256()
-    for digest in digests { hash.update(digest) }
-    guard header.payload == hash.finish() else { throw .invalid("block's payload") }
+    endorsements = try reader.readArray(
+      "endorsements of a block", limit: Bounds.blockEndorsements, minimumSize: Signature.byteCount)
+    guard header.payload == Block.payload(of: digests, endorsements: endorsements) else {
+      throw .invalid("block's payload")
+    }
     var indexes: [Int] = []
     var requests: [Request] = []
     let kept = try reader.readCount("requests of an excerpt", limit: digests.count, minimumSize: 4)

@@ -6,11 +6,11 @@ import WitanProofs
 /// as such a vote too.
 ///
 /// Anyone can verify the evidence without a solver: the block has a wrong signature, conflicting
-/// claims, or a claim with a counterexample. An exceeded budget, a solver's answer or a script that
+/// claims, a claim without endorsements, or a claim with a counterexample. An exceeded budget, a solver's answer or a script that
 /// the parser refuses is no evidence, because correct members may differ on those.
 ///
-/// A correct replica examines a block before it votes, or relies on a quorum that did. But its
-/// solver can be wrong, so a counterexample alone doesn't show that the replica has cheated.
+/// A correct replica examines a block before it votes, and relies on a quorum's solvers. But those
+/// can be wrong, so a counterexample alone doesn't show that the replica has cheated.
 public struct FalseVote: Equatable, Sendable, CodableAsBytes {
   /// The replica's signed vote.
   public let vote: SignedStatement
@@ -149,8 +149,10 @@ public struct FalseVote: Equatable, Sendable, CodableAsBytes {
   /// are examined, because a fault among them makes the whole block invalid.
   public func verifyBlock(_ examiner: BlockExaminer) throws(VerificationError) -> BlockError {
     guard let counterexample else {
-      guard let (error, _) = examiner.findFormalError(in: requests) else { throw .validBlock }
-      return error
+      if let (error, _) = examiner.findFormalError(in: requests) { return error }
+      guard let block, examiner.firstUnendorsed(of: requests, among: block.endorsements) != nil
+      else { throw .validBlock }
+      return .unendorsed
     }
     guard let claims = try? examiner.claims(of: requests).map(\.claim),
       let index = claims.firstIndex(where: { $0.digest == counterexample.claim }),

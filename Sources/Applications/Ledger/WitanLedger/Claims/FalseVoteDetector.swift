@@ -62,6 +62,9 @@ public struct FalseVoteDetector: Sendable {
     if let (_, indexes) = examiner.findFormalError(in: block.requests) {
       return RefusedBlock(block: BlockExcerpt(block, at: indexes))
     }
+    if let index = examiner.firstUnendorsed(of: block.requests, among: block.endorsements) {
+      return RefusedBlock(block: BlockExcerpt(block, at: [index]))
+    }
     for (index, request) in block.requests.enumerated() {
       let claims = ((try? examiner.claims(of: [request])) ?? []).map(\.claim)
       for (claim, ruling) in zip(claims, solver.rulings(on: claims)) {

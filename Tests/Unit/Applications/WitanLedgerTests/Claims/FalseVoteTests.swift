@@ -95,8 +95,21 @@ struct FalseVoteTests {
     #expect(fault(FalseVote(vote: signed, block: BlockExcerpt(refused, at: [0]))) == .validBlock)
   }
 
-  /// A block with one request per list of scripts.
-  private func block(of requests: [[String]], spends: [Spend] = []) throws -> Block {
+  @Test func `a claim without endorsements is evidence, even if it is true`() throws {
+    let partly = try block(of: [["(assert false)"], ["(assert false)"]], endorsed: 1)
+    let signed = vote(.prePrepare, for: partly, by: 0).vote
+    var detector = FalseVoteDetector()
+    _ = detector.record(signed)
+    let found = detector.refuse(partly, examiner, asking: Rulings())
+    let evidence = try #require(found.first)
+    #expect(try FalseVote(decoding: evidence.encoded).verify(by: verifier, examiner) == .unendorsed)
+    #expect(fault(FalseVote(vote: signed, block: BlockExcerpt(partly, at: [0]))) == .validBlock)
+  }
+
+  /// A block with one request per list of scripts, and with endorsements of the first `endorsed` ones.
+  private func block(of requests: [[String]], spends: [Spend] = [], endorsed: Int = .max) throws
+    -> Block
+  {
     let author = authority.signer(9)
     let all = try requests.enumerated().map { number, scripts in
       Request(
@@ -108,7 +121,13 @@ struct FalseVoteTests {
           ).encoded
         }, signer: author, chain: genesis.digest)
     }
-    return Block(height: 5, previous: .zero, proposer: 0, timestamp: 1, epoch: 0, requests: all)
+    let endorsements = all.prefix(endorsed).map {
+      Statement.endorsement(of: $0.digest, in: 0, at: 1).signed(
+        by: 0, with: authority.signer(0), chain: genesis.digest)
+    }
+    return Block(
+      height: 5, previous: .zero, proposer: 0, timestamp: 1, epoch: 0, requests: all,
+      endorsements: endorsements)
   }
 
   @Test func `evidence contains only the requests that are to blame`() throws {

@@ -39,6 +39,49 @@ struct EndorsedRequestTests {
     if runs { #expect(cluster.results(for: claim, from: 1).count == 1) }
   }
 
+  @Test func `light claims wait for a needed member's backlog, but only while it gets shorter`()
+    throws
+  {
+    var cluster = try ManualCluster(faulty: [3])
+    cluster.withhold(.offer)
+    let claims = try (UInt64(1)...12).map { try cluster.submit(cluster.request(1, by: $0)) }
+    for claim in claims {
+      for index in [0, 1] { cluster.handle(.response(.proved(claim.digest)), at: index) }
+    }
+    for claim in claims.dropLast() {
+      cluster.elapse(.seconds(3))
+      cluster.handle(.response(.proved(claim.digest)), at: 2)
+    }
+    cluster.elapse(.seconds(10))
+    let declined = claims.map { cluster.results(for: $0, from: 1).contains(.refused(.declined)) }
+    #expect(declined == Array(repeating: false, count: 11) + [true])
+  }
+
+  @Test func `a full leader takes a forwarded request in place of its sender's unproved ones`()
+    throws
+  {
+    var cluster = try ManualCluster()
+    cluster.nodes[0].host.limitQueues(to: 8)
+    let plain = cluster.request(1)
+    cluster.withholds = { if case .offer(let request) = $1 { request != plain } else { false } }
+    for client in UInt64(1)...8 {
+      cluster.send(.request(cluster.request(1, by: client)), to: 0, from: 1)
+    }
+    cluster.send(.request(plain), to: 0, from: 1)
+    #expect(cluster.sent(.prePrepare, by: 0).count == 1)
+  }
+
+  @Test func `a request keeps its place in the queue while it is in a proposal`() throws {
+    var cluster = try ManualCluster(faulty: [0]) { $0.blockRequestLimit = 1 }
+    let requests = try (UInt64(1)...3).map { try cluster.submit(cluster.request(1, by: $0)) }
+    let refused = cluster.block(1, timestamp: cluster.moment.timeOfDay + .hours(1), [requests[0]])
+    cluster.broadcast(.prePrepare(cluster.seal(.prePrepare, refused, at: 1, by: 0)))
+    let blocks = (1...3).compactMap {
+      cluster.nodes[2].host.decision(at: SequenceNumber($0))?.block
+    }
+    #expect(blocks.flatMap(\.requests) == requests && cluster[2].view == 1)
+  }
+
   @Test func `a proof doesn't count twice`() throws {
     var cluster = try ManualCluster()
     cluster.withhold(.offer)

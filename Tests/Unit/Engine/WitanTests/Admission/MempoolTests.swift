@@ -112,6 +112,7 @@ struct MempoolTests {
     for request in requests { mempool.markAdmitted(request.digest, at: 7) }
     #expect(mempool.ready == 2)
     let stranger = request(9, of: 1).digest
+    #expect(mempool.recordTaken([requests[0].digest, stranger]) == [requests[0].digest])
     #expect(
       mempool.recordProposed([requests[0].digest, stranger], pace: ExecutionPace(), at: 7) == [
         requests[0]
@@ -122,8 +123,14 @@ struct MempoolTests {
     // All requests of the client, in order.
     #expect(mempool.recordReturned([requests[0].digest]) == [requests[0], requests[1]])
     #expect(mempool.ready == 2)
-    #expect(mempool.beginView() == requests)
+    #expect(mempool.beginView().isEmpty, "the queue has kept the request of another leader's block")
     #expect(mempool.ready == 3)
+
+    // The queue also hands out requests that are in such a block.
+    mempool.recordProposed([requests[2].digest], pace: ExecutionPace(), at: 8)
+    #expect(
+      mempool.recordTaken([requests[2].digest]).isEmpty && !mempool.isQueued(requests[2].digest))
+    #expect(mempool.beginView() == requests && mempool.isQueued(requests[2].digest))
   }
 
   @Test func `requests are forwarded to the leader, which owes them from then on`() throws {

@@ -314,7 +314,7 @@ struct BudgetTests {
     // Each block has the budget for one request.
     var served: [UInt64] = []
     while case let block = mempool.recordProposed(
-      mempool.mostSkippedFirst(digests), pace: ExecutionPace(), at: 0),
+      mempool.mostSkippedFirst(mempool.recordTaken(digests)), pace: ExecutionPace(), at: 0),
       !block.isEmpty
     {
       served.append(block[0].number)

@@ -15,11 +15,13 @@ extension ManualCluster {
 
   func block(
     _ height: SequenceNumber, after previous: Digest? = nil, by proposer: Int = 0,
-    timestamp: Timestamp? = nil, epoch: Epoch = 0, _ requests: [Request]
+    timestamp: Timestamp? = nil, epoch: Epoch = 0, _ requests: [Request],
+    endorsements: [SignedStatement] = []
   ) -> Block {
     Block(
       height: height, previous: previous ?? chain, proposer: proposer.replicaID,
-      timestamp: timestamp ?? Timestamp(now), epoch: epoch, requests: requests)
+      timestamp: timestamp ?? Timestamp(now), epoch: epoch, requests: requests,
+      endorsements: endorsements)
   }
 
   /// A chain of blocks with one request each.

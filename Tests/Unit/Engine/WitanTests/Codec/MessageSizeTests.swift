@@ -66,6 +66,28 @@ struct MessageSizeTests {
     #expect(try Message(decoding: bytes) == message)
   }
 
+  @Test(
+    "The largest block fits a frame and its memory", arguments: [1, 4, 100, Membership.memberLimit])
+  func block(members: Int) throws {
+    var parameters = parameters
+    (parameters.window, parameters.blockByteLimit) = (2, UInt32(Bounds.blockBytes))
+    let limit = parameters.endorsementLimit(among: members)
+    let request = Request(
+      client: PublicKey(), number: 1, expiry: 1,
+      operations: [Array(repeating: 1, count: Bounds.blockBytes - 320)], signature: Signature())
+    let block = Block(
+      height: 1, previous: .zero, proposer: 0, timestamp: 0, epoch: 0, requests: [request],
+      endorsements: Array(repeating: statement(.endorsement, request.digest, by: 0), count: limit))
+    let bytes = Message.prePrepare(
+      Sealed(signed: statement(.prePrepare, block.digest, by: 0), body: block)
+    ).encoded
+    #expect(limit >= members && block.footprint == parameters.largestBlockBytes(among: members))
+    #expect(MemoryLayout<SignedStatement>.stride <= SignedStatement.footprint)
+    #expect(
+      bytes.count <= AdmissionLimits(members: members, parameters: parameters).replicaFrameBytes)
+    _ = try Message(decoding: bytes)
+  }
+
   @Test("The largest manifest and chunk reach a replica that knows only a small network")
   func catchingUp() throws {
     let network = try Network(Self.members)

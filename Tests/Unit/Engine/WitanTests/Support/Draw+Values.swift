@@ -53,7 +53,8 @@ extension Draw {
   mutating func block() -> Block {
     Block(
       height: counter(), previous: fixed(), proposer: replica(), timestamp: Timestamp(micros()),
-      epoch: counter(), requests: several(0...3) { $0.request() })
+      epoch: counter(), requests: several(0...3) { $0.request() },
+      endorsements: several(0...2) { $0.statement(.endorsement) })
   }
 
   mutating func signatures() -> SignatureSet {

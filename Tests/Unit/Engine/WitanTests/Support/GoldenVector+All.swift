@@ -112,15 +112,25 @@ extension GoldenVector {
       ]
     }
 
+    private var endorsed: Block {
+      let request = network.request()
+      return network.block(
+        requests: [request],
+        endorsements: (0...2).map { network.vote(.endorsement, for: request.digest, by: $0) })
+    }
+
     private var proposals: [GoldenVector] {
       [
         message(
           "message-pre-prepare", "The leader's proposal of a block",
           .prePrepare(network.proposal(blocks[0]))),
         message(
+          "message-endorsed-pre-prepare", "A proposal of a request with a quorum's endorsements",
+          .prePrepare(network.proposal(endorsed))),
+        message(
           "message-compact-pre-prepare", "The same with the digests of its requests",
           .compactPrePrepare(
-            network.seal(.prePrepare, CompactBlock(blocks[0], including: []), at: 1, by: 0))),
+            network.seal(.prePrepare, CompactBlock(endorsed, including: []), at: 1, by: 0))),
         message(
           "message-fetch-requests", "Asks the leader for requests of its proposal",
           .fetchRequests(network.seal(.fetchRequests, MissingRequests(indices: [0]), at: 1, by: 2))),

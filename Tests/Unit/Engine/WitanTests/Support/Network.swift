@@ -50,12 +50,12 @@ extension Network {
   /// A block of view 0's leader; by default it follows the genesis.
   func block(
     _ height: SequenceNumber = 1, after previous: Digest? = nil, proposer: ReplicaID? = nil,
-    epoch: Epoch = 0, requests: [Request]? = nil
+    epoch: Epoch = 0, requests: [Request]? = nil, endorsements: [SignedStatement] = []
   ) -> Block {
     Block(
       height: height, previous: previous ?? chain, proposer: proposer ?? leader(of: 0),
       timestamp: Timestamp(1_000 &* height.rawValue), epoch: epoch,
-      requests: requests ?? [request(height.rawValue)])
+      requests: requests ?? [request(height.rawValue)], endorsements: endorsements)
   }
 
   /// A chain of blocks from height 1 on. Each `fork` has its own blocks.

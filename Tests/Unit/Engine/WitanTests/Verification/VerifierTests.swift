@@ -166,6 +166,51 @@ struct VerifierTests {
     #expect(self.rejection(of: .block(network.seal(.block, other, by: 3))) == .badClientSignature)
   }
 
+  @Test("A block has no endorsements of a request, or those of a quorum of its epoch")
+  func endorsements() {
+    let (request, other) = (network.request(1), network.request(2))
+    func signed(
+      _ kind: StatementKind = .endorsement, of request: Request, epoch: Epoch = 0, by ids: [Int]
+    ) -> [SignedStatement] {
+      ids.map { network.vote(kind, for: request.digest, epoch: epoch, by: $0) }
+    }
+    let two = signed(of: request, by: [0, 1])
+    let forged = SignedStatement(
+      statement: two[0].statement, signer: 2, signature: two[0].signature)
+    let invalid = MessageError.improper("a block with an invalid or repeated endorsement")
+    let cases: [([SignedStatement], MessageError?)] = [
+      ([], nil), (two + signed(of: request, by: [3]), nil),
+      (two, .improper("a block with too few endorsements of a request")),
+      (two + [two[0]], invalid), (two + [forged], invalid),
+      (two + signed(of: request, by: [9]), invalid),
+      (two + signed(.commit, of: request, by: [2]), invalid),
+      (two + signed(of: request, epoch: 1, by: [2]), invalid),
+      (
+        signed(of: other, by: [0, 1, 2]), .improper("a block with endorsements of another request")
+      ),
+      (Array(repeating: forged, count: 1_025), .overLimit("endorsements of a block")),
+    ]
+    for (endorsements, expected) in cases {
+      let block = network.block(requests: [request], endorsements: endorsements)
+      let compact = network.seal(.prePrepare, CompactBlock(block, including: []), at: 1, by: 0)
+      #expect(rejection(of: .prePrepare(network.proposal(block))) == expected)
+      #expect(rejection(of: .compactPrePrepare(compact)) == expected)
+      #expect(rejection(of: .block(network.seal(.block, block, by: 3))) == expected)
+    }
+  }
+
+  @Test("Whoever relays a proposal can't remove its endorsements, or disguise them as a request")
+  func coveredEndorsements() {
+    let request = network.request()
+    let endorsements = (0...2).map { network.vote(.endorsement, for: request.digest, by: $0) }
+    let header = network.block(requests: [request], endorsements: endorsements).header
+    var writer = ByteWriter()
+    writer.write(endorsements)
+    let digest = SHA256.hash(writer.bytes)
+    #expect(Block(header, requests: [request], endorsements: []) == nil)
+    #expect(Block.payload(of: [request.digest, digest], endorsements: []) != header.payload)
+  }
+
   @Test("The network's limits are enforced")
   func limits() throws {
     var parameters = Parameters()

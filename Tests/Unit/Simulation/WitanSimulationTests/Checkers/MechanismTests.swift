@@ -31,7 +31,10 @@ struct MechanismTests {
 
   @Test func `a missing proof, a missing subscription and a wrong read are detected`() {
     #expect(details { $0 } == "[]")
-    let unproved = details { if case .sent(.endorsement, _) = $0 { nil } else { $0 } }
+    let unproved = details { event in
+      guard case .validated(let block, .valid) = event else { return event }
+      return .validated(block.with(endorsements: block.endorsements.dropLast()), .valid)
+    }
     #expect(unproved.contains("no quorum has proved"))
     let unasked = details { event in
       guard case .sent(.feed(let feed), _) = event, case .subscribe = feed.body.content else {
