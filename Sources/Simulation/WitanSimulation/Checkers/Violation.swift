@@ -39,6 +39,8 @@ public struct Violation: Hashable, Sendable {
     case timeout
     /// A queue, share or counter stays in use in an idle network.
     case leak
+    /// A replica sends more messages for one request than the protocol needs.
+    case storm
     /// There is evidence against a correct replica.
     case falseEvidence = "false-evidence"
     /// An audit after a fork convicts too few replicas.
@@ -73,7 +75,7 @@ public struct Violation: Hashable, Sendable {
     package var guarantee: Guarantee {
       switch self {
       case .liveness, .timeout, .hang: .liveness
-      case .memory, .leak: .resources
+      case .memory, .leak, .storm: .resources
       default: .safety
       }
     }

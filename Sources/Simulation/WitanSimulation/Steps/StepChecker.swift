@@ -15,6 +15,7 @@ struct StepChecker: Sendable {
     var timeouts = TimeoutRules()
     var transfers = TransferRules()
     var replies = ReplyRules()
+    var traffic = TrafficRules()
   }
 
   /// The maximum number of adversaries' messages that a run checks against `MessageRules`. Checking
@@ -173,6 +174,9 @@ struct StepChecker: Sendable {
       let roundTrip = machine.clock.monotonic(at: fabric.now) - status.body.probe.sentAt
       records[machine.index].timeouts.add(roundTrip: roundTrip)
     }
+    if case .message(.request(let request)) = content {
+      records[machine.index].traffic.recordCopy(of: request.digest, from: fabric.names[sender])
+    }
     guard !isHonest, checked < Self.checkedLimit else { return }
     let name = fabric.names[sender]
     if case .message(let message) = content {
@@ -233,7 +237,14 @@ struct StepChecker: Sendable {
     switch copy action {
     case .write(let written): checkWrite(written, isWhole: false, at: &machine, on: &fabric)
     case .rewrite(let written): checkWrite(written, isWhole: true, at: &machine, on: &fabric)
+    case .ask(.offer(let request)):
+      records[machine.index].traffic.recordOffer(of: request.digest, at: fabric.now)
+    case .send(.endorsement(let endorsement), nil):
+      let problem = records[machine.index].traffic.problem(
+        ofAnnouncing: endorsement.statement.digest)
+      fabric.report(problem, kind: .storm, at: machine.index)
     case .send(let message, let receiver?):
+      checkTraffic(message, to: receiver, from: &machine, on: &fabric)
       let problem = disclosures.problem(of: message, to: receiver, by: machine.host)
       fabric.report(problem, kind: .disclosure, at: machine.index)
     case .check(let frame): recordWaits(of: [frame], at: &machine, on: &fabric)
@@ -257,6 +268,24 @@ struct StepChecker: Sendable {
       conformance?.send(statement, of: member)
       reportDeviation("lets out its \(statement.words)", at: &machine, on: &fabric)
     }
+  }
+
+  private mutating func checkTraffic(
+    _ message: Message, to receiver: ReplicaID, from machine: inout Machine, on fabric: inout Fabric
+  ) {
+    var problem: String?
+    switch message {
+    case .request(let request):
+      problem = records[machine.index].traffic.problem(
+        ofCopying: request.digest, to: receiver, by: machine.host.engine.replica, at: fabric.now)
+    // An adversary can send its copies as raw frames, which aren't counted.
+    case .endorsement(let endorsement)
+    where !fabric.homes(of: receiver).contains(where: fabric.byzantine.intercepted.contains):
+      problem = records[machine.index].traffic.problem(
+        ofEndorsing: endorsement.statement.digest, to: receiver, among: fabric.names.count)
+    default: break
+    }
+    fabric.report(problem, kind: .storm, at: machine.index)
   }
 
   /// Checks the step that produced a pre-prepare, prepare or status ahead of the steps that aren't
