@@ -9,11 +9,18 @@ extension LivenessTests {
   @Test(.cases(6)) func `writes and honest claims go on while faulty members attack with claims`() {
     property { draw in
       var scenario = Scenario.withClaims(&draw)
-      scenario.replicas = draw.pick([4, 4, 5, 7]) ?? 4
-      let count = draw.integer(in: 1...(scenario.replicas - 1) / 3)
-      let faulty = NodeSet(draw.shuffled(Array(0..<scenario.replicas)).prefix(count))
+      let isConsortium = draw.chance(0.5)
+      scenario.replicas = isConsortium ? 7 : draw.pick([4, 4, 5, 7]) ?? 4
+      let members = draw.shuffled(Array(0..<scenario.replicas))
+      let count = isConsortium ? 1 : draw.integer(in: 1...(scenario.replicas - 1) / 3)
+      let faulty = NodeSet(members.prefix(count))
+      if isConsortium {
+        // A member is down, so that a block needs the vote of each correct one.
+        scenario.faults.append(Fault(.crash(NodeSet(members.suffix(1))), from: 0))
+        scenario.quality.latency = .uniform(low: 40_000, high: 150_000)
+      }
       let (ambush, endless) = (Adversaries.claimAmbush, Adversaries.endlessClaims)
-      let names = draw.pick([[ambush], [endless], [endless, ambush]]) ?? []
+      let names = draw.pick([[ambush], [ambush], [endless], [endless, ambush]]) ?? []
       // In the control, the faulty members withhold the same messages, and send no claims.
       var control = scenario
       control.adversaries = names.map {

@@ -5,15 +5,16 @@ private struct ClaimRequests: Sendable {
   private var number: UInt64 = 0
 
   /// Nil unless the scenario runs a store with claims.
-  mutating func next(_ command: KeyValueStore.Command, _ context: AdversaryContext) -> Request? {
+  mutating func next(_ commands: [KeyValueStore.Command], _ context: AdversaryContext) -> Request? {
     guard context.hasClaims, context.application.isStore else { return nil }
     number += 1
-    return context.request(number, [command.bytes], asClient: UInt16(number % 64))
+    return context.request(number, commands.map(\.bytes), asClient: UInt16(number % 1_024))
   }
 
   /// A request whose claim keeps a solver busy until the time limit for this budget.
   mutating func endless(budget: UInt32, _ context: AdversaryContext) -> Request? {
-    next(.solve(number << 16 | UInt64(context.machine), taking: .hours(1), budget: budget), context)
+    next(
+      [.solve(number << 16 | UInt64(context.machine), taking: .hours(1), budget: budget)], context)
   }
 }
 
@@ -23,61 +24,128 @@ private struct ClaimRequests: Sendable {
 /// quorum. It gives endless claims to the other members. Then it sends requests with the baits, and
 /// its statement that it has proved them. It never votes, so each such block needs the vote of a
 /// member that hasn't proved the claim.
+///
+/// The requests come in a steady trickle, or in bursts of hundreds that overflow small buffers.
 struct ClaimAmbush: Adversary {
+  private struct Bait {
+    let command: KeyValueStore.Command
+    /// The members that prove it. The others are its victims.
+    let holders: Audience
+    /// The time of its burst, or nil if it is sent once in each tick.
+    let burstTime: Micros?
+  }
+
   private static let ticksPerTurn: UInt64 = 16
   /// More than a node of a usual size has workers.
   private static let endlessClaims = 6
+  /// The bursts follow each other at intervals of a leader's turn.
+  private static let bursts: UInt64 = 4
+  /// A request causes a message between each two members. This limits those of one burst of the
+  /// whole coalition, so that large clusters remain quick to simulate.
+  private static let messagesPerBurst = 50_000
 
   private var requests = ClaimRequests()
-  private var baits: [(command: KeyValueStore.Command, holders: Audience)] = []
+  private var baits: [Bait] = []
+  private var burstSize = 0
   /// The time at which the endless claims have reached their limit, and new baits are due.
   private var roundEnd: Micros = 0
 
-  mutating func begin(_ context: inout AdversaryContext) { context.wake(after: 0) }
+  /// Listens for a moment, to learn which members are up.
+  mutating func begin(_ context: inout AdversaryContext) {
+    context.wake(after: Micros(context.parameters.turn) / 4)
+  }
 
   mutating func wake(_ context: inout AdversaryContext) {
     context.wake(after: max(.milliseconds(1), Micros(context.parameters.turn) / Self.ticksPerTurn))
     guard context.now < roundEnd else { return beginRound(&context) }
-    for bait in baits {
-      guard let request = requests.next(bait.command, context) else { continue }
-      context.pass(.request(request), to: bait.holders)
-      endorse(request, &context)
+    let now = context.now
+    for bait in baits where bait.burstTime ?? now <= now {
+      for _ in 0..<(bait.burstTime == nil ? 1 : burstSize) {
+        guard let request = requests.next([bait.command], context) else { break }
+        context.pass(.request(request), to: bait.holders)
+        endorse(request, &context)
+      }
     }
+    baits.removeAll { $0.burstTime.map { $0 <= now } ?? false }
   }
 
   private mutating func beginRound(_ context: inout AdversaryContext) {
+    let groups = (0..<context.draw.integer(in: 1...3)).map { _ in drawHolders(&context) }
+    // Bursts need slow baits, which no member can prove once the endless claims have arrived.
+    let hasBursts = roundEnd == 0 && context.draw.chance(0.5)
+    let preparation =
+      hasBursts ? prepareBursts(for: groups, &context) : prepareTrickle(for: groups, &context)
+
+    let victims = Audience(context.others.filter { id in groups.contains { !$0.contains(id) } })
     let budget = context.parameters.claimBudget
-    let time = Micros.milliseconds(context.draw.pick([1, 1, 300]) ?? 1)
-    var victims: Set<ReplicaID> = []
-    baits = (0..<context.draw.integer(in: 1...3)).map { index in
-      let holders = drawHolders(&context)
-      victims.formUnion(context.others.filter { !holders.contains($0) })
-      let number = context.now.rawValue << 2 | UInt64(index)
-      return (.solve(number, taking: time, budget: budget), Audience(holders))
-    }
-    for bait in baits {
-      if let request = requests.next(bait.command, context) {
-        context.pass(.request(request), to: bait.holders)
-      }
-    }
     // A member and its address are two senders, each with a share of the solver.
     for index in 0..<Self.endlessClaims {
       guard let request = requests.endless(budget: budget, context) else { break }
-      let audience = Audience(victims.sorted())
       if index.isMultiple(of: 2) {
-        context.pass(.request(request), to: audience, after: .milliseconds(20))
+        context.pass(.request(request), to: victims, after: preparation)
       } else {
-        context.ask(request, of: audience, after: .milliseconds(20))
+        context.ask(request, of: victims, after: preparation)
       }
     }
-    roundEnd = context.now + ModelClaim(digest: .zero, isTrue: true, budget: budget).timeLimit
+    let lastBurst = baits.compactMap(\.burstTime).max() ?? context.now
+    roundEnd = lastBurst + ModelClaim(digest: .zero, isTrue: true, budget: budget).timeLimit
   }
 
-  /// Draws correct members until they form a quorum with the coalition.
+  /// Has each group of holders prove one bait. Returns the time after which the victims' solvers
+  /// may be kept busy.
+  private mutating func prepareTrickle(for groups: [[ReplicaID]], _ context: inout AdversaryContext)
+    -> Micros
+  {
+    let time = Micros.milliseconds(context.draw.pick([1, 1, 300]) ?? 1)
+    baits = zip(UInt64(0)..., groups).map { index, holders in
+      let number = context.now.rawValue << 2 | index
+      return Bait(
+        command: .solve(number, taking: time, budget: context.parameters.claimBudget),
+        holders: Audience(holders), burstTime: nil)
+    }
+    for bait in baits {
+      guard let request = requests.next([bait.command], context) else { break }
+      context.pass(.request(request), to: bait.holders)
+    }
+    return .milliseconds(20)
+  }
+
+  /// Has each group of holders prove a bait for each burst, and returns the time that this takes.
+  private mutating func prepareBursts(for groups: [[ReplicaID]], _ context: inout AdversaryContext)
+    -> Micros
+  {
+    let time = Micros.milliseconds(150)
+    let preparation = time * 4 * Self.bursts * UInt64(groups.count)
+    let pairs = context.members.count * context.members.count
+    burstSize = min(
+      context.draw.integer(in: 300...450), 2 * Int(context.parameters.blockRequestLimit),
+      Self.messagesPerBurst / (pairs * groups.count * max(1, context.coalition.signers.count)))
+    for holders in groups {
+      for burst in 0..<Self.bursts {
+        let number = UInt64(context.machine) << 48 | UInt64(baits.count)
+        let bait = Bait(
+          command: .solve(number, taking: time, budget: context.parameters.claimBudget / 2),
+          holders: Audience(holders),
+          burstTime: context.now + preparation + .seconds(1)
+            + Micros(context.parameters.turn) * burst)
+        baits.append(bait)
+        // The false claim keeps the holders from passing this request on to the victims. They still
+        // remember their ruling on the bait.
+        guard let request = requests.next([bait.command, .refutable], context) else { break }
+        context.pass(.request(request), to: bait.holders)
+      }
+    }
+    return preparation
+  }
+
+  /// Draws correct members until they form a quorum with the coalition. Prefers those that have
+  /// been heard recently, because a member that is down proves nothing.
   private func drawHolders(_ context: inout AdversaryContext) -> [ReplicaID] {
     let faulty = context.members.members.map(\.id).filter { context.signer(of: $0) != nil }
+    let heard = Set(context.coalition.heard.suffix(256).compactMap(\.signed?.signer))
+    let others = context.draw.shuffled(context.others)
     var holders: [ReplicaID] = []
-    for member in context.draw.shuffled(context.others)
+    for member in others.filter(heard.contains) + others.filter({ !heard.contains($0) })
     where !faulty.contains(member) && !context.members.hasQuorum(faulty + holders) {
       holders.append(member)
     }
