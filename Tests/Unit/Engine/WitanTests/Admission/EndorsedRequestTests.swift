@@ -55,6 +55,9 @@ struct EndorsedRequestTests {
     cluster.elapse(.seconds(10))
     let declined = claims.map { cluster.results(for: $0, from: 1).contains(.refused(.declined)) }
     #expect(declined == Array(repeating: false, count: 11) + [true])
+    // The pauses go on growing, however often the deadline moves.
+    let copies = cluster.nodes[1].sent.count { $0 == .request(claims[11]) }
+    #expect(copies <= 2 * 16)
   }
 
   @Test func `a full leader takes a forwarded request in place of its sender's unproved ones`()
