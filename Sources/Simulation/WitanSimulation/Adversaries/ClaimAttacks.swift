@@ -40,9 +40,10 @@ struct ClaimAmbush: Adversary {
   private static let endlessClaims = 6
   /// The bursts follow each other at intervals of a leader's turn.
   private static let bursts: UInt64 = 4
-  /// A request causes a message between each two members. This limits those of one burst of the
-  /// whole coalition, so that large clusters remain quick to simulate.
-  private static let messagesPerBurst = 50_000
+  /// Among n members, a request causes n² messages, and again in each round for as long as it lacks
+  /// a quorum, which is likelier in a large cluster. So the bursts shrink with n³. This is the limit
+  /// on their product for the whole coalition, which leaves hundreds of requests for seven members.
+  private static let burstLimit = 300_000
 
   private var requests = ClaimRequests()
   private var baits: [Bait] = []
@@ -116,10 +117,10 @@ struct ClaimAmbush: Adversary {
   {
     let time = Micros.milliseconds(150)
     let preparation = time * 4 * Self.bursts * UInt64(groups.count)
-    let pairs = context.members.count * context.members.count
+    let cube = context.members.count * context.members.count * context.members.count
     burstSize = min(
       context.draw.integer(in: 300...450), 2 * Int(context.parameters.blockRequestLimit),
-      Self.messagesPerBurst / (pairs * groups.count * max(1, context.coalition.signers.count)))
+      Self.burstLimit / (cube * groups.count * max(1, context.coalition.signers.count)))
     for holders in groups {
       for burst in 0..<Self.bursts {
         let number = UInt64(context.machine) << 48 | UInt64(baits.count)
