@@ -12,6 +12,7 @@ extension FinalPhase {
     var delays: UInt64
     /// The number of consecutive requests that the client needs for these calls.
     var requests: UInt64 = 1
+    var needsSolvers = false
     let calls: (inout Run) -> [ClientCall]
   }
 
@@ -30,7 +31,7 @@ extension FinalPhase {
     // Make execution independent of a command's cost, because only message delays are measured
     // here.
     run.cluster.configuration.unitTimes = []
-    try demand(within: limit) { phase in
+    try demand(within: limitWithWaitingClaims) { phase in
       let hasBacklog = phase.members.allSatisfy {
         phase.run.cluster.machines[$0].host.waitingRequests > 0
       }
@@ -44,6 +45,15 @@ extension FinalPhase {
         [$0.nextWrite(by: 0)].compactMap(\.self)
       })
     guard isStore, var other = run.draw.pick(storeSamples) else { return }
+    if other.needsSolvers {
+      // Even a light claim waits for the short attempts at those that adversaries have left behind.
+      try demand(within: limitWithWaitingClaims, or: .leak) { phase in
+        phase.members.first {
+          phase.run.cluster.machines[$0].host.busyResources.contains("the solver's places")
+        }
+        .map { "the solver of \(phase.run.cluster.name(of: $0)) doesn't finish" }
+      }
+    }
     // Sometimes slow down the client's links to some members, so that protocol messages about a
     // request reach them before the request does. The call may lose only that extra time: two
     // message delays for each request.
@@ -76,7 +86,7 @@ extension FinalPhase {
     }
     if configuration.solverKind == .simulated, configuration.undecided == 0 {
       samples.append(
-        Sample(name: "a write with a claim", delays: 6) { run in
+        Sample(name: "a write with a claim", delays: 6, needsSolvers: true) { run in
           let all = ((run.asked << 12)...).lazy.map {
             KeyValueStore.Command.swap(key: [0xFE], value: $0.encoded)
           }

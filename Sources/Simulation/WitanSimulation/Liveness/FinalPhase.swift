@@ -236,6 +236,15 @@ struct FinalPhase {
 
   // MARK: Idleness
 
+  /// The time that the members may need to empty their queues. Adversaries may have left endless
+  /// claims there. Each can keep a solver busy for a second, and for another with each 500,000 steps
+  /// of its budget, as `Documentation/Build/Claims.md` says.
+  var limitWithWaitingClaims: Micros {
+    let waiting = members.map { run.cluster.machines[$0].host.waitingRequests }.max() ?? 0
+    let budget = UInt64(run.cluster.parameters.claimBudget)
+    return limit + (Micros.seconds(1) + .seconds(1) * budget / 500_000) * UInt64(waiting)
+  }
+
   /// Demands that the cluster settles without further requests: the last write gets a stable
   /// checkpoint, due application alarms run, and all queues become empty.
   private mutating func demandIdleness() throws {
@@ -261,11 +270,7 @@ struct FinalPhase {
     var busy = members.flatMap { node in
       run.cluster.machines[node].host.busyResources.map { (node: node, name: $0) }
     }
-    // Adversaries may have left endless claims behind. Each can keep a solver busy for a second, and
-    // for another with each 500,000 steps of its budget, as `Documentation/Build/Claims.md` says.
-    let waiting = members.map { run.cluster.machines[$0].host.waitingRequests }.max() ?? 0
-    let claimTime = Micros.seconds(1) + .seconds(1) * UInt64(parameters.claimBudget) / 500_000
-    try demand(within: limit + claimTime * UInt64(waiting), or: .leak) { phase in
+    try demand(within: limitWithWaitingClaims, or: .leak) { phase in
       busy.removeAll { !phase.run.cluster.machines[$0.node].host.busyResources.contains($0.name) }
       return busy.first.map { "\(phase.run.cluster.name(of: $0.node)) doesn't reset \($0.name)" }
     }
