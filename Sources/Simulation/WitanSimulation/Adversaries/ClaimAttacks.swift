@@ -57,7 +57,9 @@ struct ClaimAmbush: Adversary {
   }
 
   mutating func wake(_ context: inout AdversaryContext) {
-    context.wake(after: max(.milliseconds(1), Micros(context.parameters.turn) / Self.ticksPerTurn))
+    // A short attempt of a solver doesn't get shorter with the turn, so neither do the ticks below it.
+    context.wake(
+      after: max(.milliseconds(100), Micros(context.parameters.turn) / Self.ticksPerTurn))
     guard context.now < roundEnd else { return beginRound(&context) }
     let now = context.now
     for bait in baits where bait.burstTime ?? now <= now {
