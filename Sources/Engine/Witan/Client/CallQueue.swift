@@ -153,7 +153,7 @@ struct CallQueue: Sendable {
     // twice that time or more, because smaller requests couldn't get below it.
     latency.least = min(latency.least, span)
     latency.lately = count <= 2 ? span : min(latency.lately, span)
-    let unavoidable = max(latency.least, min(latency.lately, AdmissionLimits.longWait))
+    let unavoidable = max(latency.least, min(latency.lately, AdmissionLimits.longestTravelTime))
     let target = max(AdmissionLimits.requestTime, unavoidable * 2)
     return Int(clamping: (target * UInt64(count)).rawValue / max(1, span.rawValue))
   }

@@ -39,9 +39,7 @@ struct ClientPacing: Sendable {
     heardBefore = heard
     guard !areRepliesDue else { return waitAfterLoss }
     let usual = isProbe ? latest.probe : max(latest.probe, latest.request)
-    // Members may queue a request for `longestWait` before they refuse it as busy, so silence for
-    // that long is no sign of loss.
-    let least = isProbe ? AdmissionLimits.longestWait : AdmissionLimits.leastTimeLeft
+    let least = isProbe ? AdmissionLimits.probeRepetition : AdmissionLimits.requestRepetition
     let patience = max(least, usual * 2, now - sentAt)
     return max(waitAfterLoss, min(patience, Micros(options.maximumTimeout)))
   }

@@ -11,7 +11,7 @@ struct Deliveries: Sendable {
   /// Whether the request was repeated because members refused it as busy or stayed silent. They may
   /// have had no room for it, so the client makes its next request smaller.
   private(set) var wasRepeated = false
-  private var backoff = AdmissionLimits.firstBackoff
+  private var backoff = AdmissionLimits.backoff.lowerBound
 
   /// Records that a request is being broadcast, for the first time or again. Returns the members to
   /// leave out, because they are busy or have just got another copy.
@@ -42,8 +42,8 @@ struct Deliveries: Sendable {
     guard retry.map({ $0 <= now }) == true else { return [] }
     retry = nil
     wasRepeated = true
-    backoff = min(backoff * 2, AdmissionLimits.longestWait)
-    retried = (exchange(&busy, with: []), now + AdmissionLimits.longestWait)
+    backoff = min(backoff * 2, AdmissionLimits.backoff.upperBound)
+    retried = (exchange(&busy, with: []), now + AdmissionLimits.longestRequestWait)
     return retried.members
   }
 }

@@ -24,7 +24,7 @@ package struct NodeChoice<Client: Hashable & Sendable>: Sendable {
     guard let waitingSince else { return current }
     // A call can begin before the progress of the previous one is recorded, and follows that one.
     let attempt = attempts[client] ?? (index: index, since: waitingSince)
-    guard now - max(attempt.since, waitingSince) >= AdmissionLimits.longestWait else {
+    guard now - max(attempt.since, waitingSince) >= AdmissionLimits.nodeTimeout else {
       return nodes[attempt.index]
     }
     let next = (attempt.index + 1) % nodes.count

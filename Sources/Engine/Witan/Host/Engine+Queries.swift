@@ -28,7 +28,7 @@ extension Engine {
     guard sessions.permits(query.client) else {
       return sendRefusal(of: query, .forbidden, on: connection)
     }
-    guard now.uptime - entry.arrival < AdmissionLimits.longestWait else {
+    guard now.uptime - entry.arrival < AdmissionLimits.longestQueryWait else {
       return sendRefusal(of: query, .busy, on: connection)
     }
     guard !queries.isOpen(query, from: connection) else { return reportRejected(.duplicate) }

@@ -38,7 +38,7 @@ struct Queries: Sendable {
   /// already has a late query, or any that were evicted to make room.
   mutating func add(_ entry: Entry) -> [Entry] {
     let since = waiting.oldest(of: entry.address)?.arrival ?? entry.arrival
-    guard entry.arrival - since < AdmissionLimits.longWait else { return [entry] }
+    guard entry.arrival - since < AdmissionLimits.longQueryBacklog else { return [entry] }
     let room = AdmissionLimits.queries
     waiting.append(
       entry, of: entry.address, size: max(entry.query.content.count, room.bytes / places))

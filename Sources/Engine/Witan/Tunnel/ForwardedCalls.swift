@@ -143,9 +143,9 @@ struct ForwardedCalls: Sendable {
     while let number = flights.takeDue(at: now) { endFlight(of: number) }
     while let number = lingering.takeDue(at: now) { removeRoute(number) }
     let largest = AdmissionLimits.forwardedCalls.upperBound
-    while window < largest, windowGrewAt + AdmissionLimits.longWait <= now {
+    while window < largest, windowGrewAt + AdmissionLimits.windowGrowthInterval <= now {
       window = min(largest, window + max(2, window / 8))
-      windowGrewAt = windowGrewAt + AdmissionLimits.longWait
+      windowGrewAt = windowGrewAt + AdmissionLimits.windowGrowthInterval
     }
     if window == largest { windowGrewAt = now }
   }
@@ -178,7 +178,7 @@ struct ForwardedCalls: Sendable {
     addLoadInFlight(copies: 1, of: call.frame, for: route.sender)
     lingering.remove(number)
     flights.remove(number)
-    flights.add(number, at: now + AdmissionLimits.leastTimeLeft)
+    flights.add(number, at: now + AdmissionLimits.longestFlight)
   }
 
   private mutating func endFlight(of number: UInt64) {

@@ -181,7 +181,7 @@ struct RequestCopier: Adversary {
   private mutating func deliver(_ copies: [Request], _ context: inout AdversaryContext) {
     // Members refuse requests that have waited for long behind others of their address. Change the
     // address often enough to stay ahead of those refusals.
-    let step = context.now.rawValue / AdmissionLimits.longWait.rawValue
+    let step = context.now.rawValue / (AdmissionLimits.longestRequestWait / 2).rawValue
     let address = UInt32(step % UInt64(requests.addresses))
     for _ in 0..<Self.backlog {
       if let request = requests.next(at: address, context) { context.rush(request, from: address) }

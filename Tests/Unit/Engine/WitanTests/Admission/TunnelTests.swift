@@ -87,8 +87,8 @@ struct TunnelTests {
     #expect(forward(network.request(client: 1), of: 2) == true)
     #expect(forward(network.request(client: 2), in: .gateway) == true)
 
-    #expect(tunnel.timerDue == AdmissionLimits.leastTimeLeft)
-    tunnel.sendReadyCalls(at: AdmissionLimits.leastTimeLeft)
+    #expect(tunnel.timerDue == AdmissionLimits.longestFlight)
+    tunnel.sendReadyCalls(at: AdmissionLimits.longestFlight)
     #expect(actions().count == 2 && tunnel.timerDue == nil)
   }
 

@@ -44,7 +44,7 @@ struct ClientTimeouts: AdaptivePart {
     let patience = next.send(isProbe: false)
     let afterLoss = next.pacing.waitAfterLoss
     let isNormal =
-      patience == AdmissionLimits.leastTimeLeft
+      patience == AdmissionLimits.requestRepetition
       && (Micros.milliseconds(190)...Micros.milliseconds(400)).contains(afterLoss)
     return isNormal ? nil : "it waits \(patience), and \(afterLoss) after a loss"
   }
@@ -82,7 +82,8 @@ struct BusyBackoff: AdaptivePart {
       return "it remembers that \(skipped) were busy"
     }
     copy.recordBusy(request.digest, from: 0, at: now)
-    return copy.retry ?? now <= now + AdmissionLimits.firstBackoff ? nil : "its pause stays long"
+    return copy.retry ?? now <= now + AdmissionLimits.backoff.lowerBound
+      ? nil : "its pause stays long"
   }
 }
 
