@@ -152,6 +152,8 @@ package enum Feature: String, CaseIterable, Sendable {
   case flood
   /// Queues and caches have only a few places.
   case smallQueues = "small-queues"
+  /// Links keep the order of messages and repeat lost ones, as TCP does.
+  case streams
 
   /// The probability of the feature in the default profile.
   var usualShare: Double {
@@ -263,6 +265,7 @@ extension Scenario {
     case .largeState: return entries > 0
     case .smallBudget: return budget != nil
     case .smallQueues: return queuePlaces != nil
+    case .streams: return links == .streams
     case .largeValues: return largeValues != nil
     case .directDelivery: return !usesInbox
     case .slowWork:

@@ -59,7 +59,7 @@ public enum Profile: String, CaseIterable, Sendable {
         .endorsedRequests:
         1
       case .adversary: 0.7
-      case .flood: 0.3
+      case .flood, .streams: 0.3
       case .crash, .crashBetweenActions: 0.2
       default: 0
       }
@@ -106,7 +106,7 @@ public enum Profile: String, CaseIterable, Sendable {
       // These would only help the Byzantine replicas to stay undetected.
       case .slowVerdicts, .shortMemory, .strategy, .sustainedLoad, .governance, .upgrade,
         .mistake, .bug, .episodes, .longAbsence, .largeValues, .smallBudget, .flood, .followers,
-        .rivalLocks, .smallQueues:
+        .rivalLocks, .smallQueues, .streams:
         0
       default: feature.usualShare / 8
       }

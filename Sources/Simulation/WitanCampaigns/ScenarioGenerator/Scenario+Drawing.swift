@@ -74,6 +74,7 @@ extension Scenario {
     draft.drawFloods(&draw)
     draft.drawFollowers(&draw)
     draft.drawLength(&draw)
+    draft.drawLinks(&draw)
     self = draft.scenario
   }
 }
@@ -258,6 +259,12 @@ struct ScenarioDraft {
   }
 
   // MARK: The network
+
+  mutating func drawLinks(_ draw: inout Draw) {
+    if draw.chance(profile.share(of: .streams)), scenario.allowsStreams {
+      scenario.links = .streams
+    }
+  }
 
   mutating func drawNetwork(_ draw: inout Draw) {
     draw.beginSpan("network")

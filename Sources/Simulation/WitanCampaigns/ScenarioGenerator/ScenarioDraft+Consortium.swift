@@ -16,6 +16,7 @@ extension ScenarioDraft {
     } else {
       drawRestarts(of: order[1], &draw)
     }
+    drawLinks(&draw)
     drawApplication(&draw)
     drawCustomAdversaries(&draw)
     guard isCustom else { return drawHostileUser(&draw) }

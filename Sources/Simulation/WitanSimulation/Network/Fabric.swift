@@ -150,7 +150,9 @@ package struct Fabric: Sendable {
     let own = index < names.count ? names[index] : nil
     for target in targets
     where target != index && (target >= names.count || names[target] != own) {
-      let fate = network.fate(of: message, from: index, to: target, bytes: size, at: departure)
+      let fate = network.fate(
+        of: message, from: index, to: target, bytes: size,
+        isTunnelled: packets[position].isTunnelled, at: departure)
       if let clog = fate.clog {
         packets[position].pending += 1
         network.hold(position, for: target, in: clog)

@@ -38,6 +38,7 @@ public struct LinkQuality: Hashable, Sendable {
 package struct Conditions: Hashable, Sendable {
   /// The quality of every link that no fault has changed.
   package var quality = LinkQuality()
+  package var links = Scenario.Links.messages
   /// The bytes per second that each node can send, and receive; nil is unlimited.
   package var nodeBandwidth: UInt64?
   /// The bytes that may wait for a link or node; further messages are lost.

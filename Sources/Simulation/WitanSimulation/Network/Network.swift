@@ -53,6 +53,19 @@ struct Network: Sendable {
     }
   }
 
+  /// One direction of a connection. Forwarded calls have a connection of their own.
+  private struct Stream: Hashable {
+    let sender: Int
+    let receiver: Int
+    let isTunnelled: Bool
+  }
+
+  /// A stream's sender notices a loss when its next packet is acknowledged. That packet is assumed
+  /// to leave this much later.
+  private static let packetGap = Micros.milliseconds(50)
+  /// A stream gives up a packet instead of waiting this long, as a real connection would break.
+  private static let longestRetransmission = Micros.seconds(10)
+
   private(set) var conditions: Conditions
   private var lane: Lane
   private var rules: [Rule] = []
@@ -69,6 +82,8 @@ struct Network: Sendable {
   private var uplinks: [Micros]
   private var downlinks: [Micros]
   private var links: [UInt64: Micros] = [:]
+  /// If the links are streams, the time of the latest arrival on each of them.
+  private var latestArrivals: [Stream: Micros] = [:]
   /// Whether the nodes' bandwidth is limited. It is cached, because it is read for every arrival.
   private(set) var hasNarrowNodes = false
   /// Whether any link is cut. It is cached, because it is read for every arrival.
@@ -95,6 +110,7 @@ struct Network: Sendable {
     isQuiet =
       favoured.isEmpty && rules.isEmpty && cuts.isEmpty && clogs.isEmpty && lane.quality.isPlain
       && conditions.nodeBandwidth == nil && conditions.stabilisation == nil
+      && conditions.links == .messages
   }
 
   // MARK: Faults
@@ -169,16 +185,18 @@ struct Network: Sendable {
   /// Decides whether and when a message reaches one receiver. `message` comes from `nextMessage`.
   @inline(__always)
   mutating func fate(
-    of message: Dice, from: Int, to: Int, bytes: Int, at now: Micros
+    of message: Dice, from: Int, to: Int, bytes: Int, isTunnelled: Bool = false, at now: Micros
   ) -> Fate {
     let message = message.narrowed(to: UInt64(to))
-    guard isQuiet else { return fateInTrouble(of: message, from, to, bytes: bytes, at: now) }
+    guard isQuiet else {
+      return fateInTrouble(of: message, from, to, bytes: bytes, isTunnelled: isTunnelled, at: now)
+    }
     let latency = lane.latency.sample(message.word(Purpose.latency.rawValue))
     return Fate(arrival: now + Micros(latency))
   }
 
   private mutating func fateInTrouble(
-    of message: Dice, _ from: Int, _ to: Int, bytes: Int, at now: Micros
+    of message: Dice, _ from: Int, _ to: Int, bytes: Int, isTunnelled: Bool, at now: Micros
   ) -> Fate {
     if isFavoured(from, to) {
       let isSlow = slowLinks.map { $0.sender == from && $0.receivers.contains(to) } ?? false
@@ -187,6 +205,11 @@ struct Network: Sendable {
     if isCut(from: from, to: to) { return Fate() }
     if let clog = clogs.firstIndex(where: { $0.holds(from, to) }) { return Fate(clog: clog) }
     let lane = rules.last { $0.senders.contains(from) && $0.receivers.contains(to) }?.lane ?? lane
+    if conditions.links == .streams {
+      guard let departure = departure(lane, from, to, bytes: bytes, at: now) else { return Fate() }
+      let stream = Stream(sender: from, receiver: to, isTunnelled: isTunnelled)
+      return Fate(arrival: arrival(of: message, in: stream, lane, departing: departure))
+    }
     let latency = Micros(lane.latency.sample(message.word(Purpose.latency.rawValue)))
     let isStable = conditions.stabilisation.map { now >= $0 } ?? false
     if !isStable, message.word(Purpose.loss.rawValue) < lane.loss { return Fate() }
@@ -211,6 +234,31 @@ struct Network: Sendable {
       fate.flippedBit = message.word(Purpose.flip.rawValue)
     }
     return fate
+  }
+
+  /// The time at which a stream delivers a message, after all earlier ones; nil if it gives up.
+  ///
+  /// Each message is one packet. A lost one is sent again after a round trip, and then after twice
+  /// as long each time. There is no congestion window.
+  private mutating func arrival(
+    of message: Dice, in stream: Stream, _ lane: Lane, departing departure: Micros
+  ) -> Micros? {
+    // Both directions have the same latency, for the whole run. No node has the number `.max`.
+    let pair = dice.narrowed(to: .max).narrowed(to: UInt64(min(stream.sender, stream.receiver)))
+      .narrowed(to: UInt64(max(stream.sender, stream.receiver)))
+    let latency = Micros(lane.latency.sample(pair.word(Purpose.latency.rawValue)))
+    var arrival = departure + latency
+    var timeout = latency * 2 + Self.packetGap
+    var attempt = message
+    while attempt.word(Purpose.loss.rawValue) < lane.loss {
+      guard timeout < Self.longestRetransmission else { return nil }
+      arrival = arrival + timeout
+      timeout = timeout * 2
+      attempt = attempt.narrowed(to: 1)
+    }
+    arrival = max(arrival, latestArrivals[stream] ?? 0)
+    latestArrivals[stream] = arrival
+    return arrival
   }
 
   /// The time at which the last byte leaves, after queued messages; nil if the queue is full.

@@ -21,6 +21,12 @@ extension Scenario {
         ["through", "gateways"], "through doesn't match the gateways and replicas",
         remedy: "give at most one member from 0 to \(replicas - 1) for each gateway")
     }
+    if links == .streams, !allowsStreams {
+      return WitanError(
+        ["links", "duplicate", "reorder", "corrupt", "gst"],
+        "streams don't duplicate, reorder or corrupt messages, and have no stabilisation time",
+        remedy: "leave out those settings, or set links messages")
+    }
     if solver == .real && application.isStore || solver != .none && !application.isBuiltIn {
       return WitanError(
         ["solver", "application"], "the \(application.name) application has no claims",
@@ -55,6 +61,11 @@ extension Scenario {
       WitanError(
         Self.settings(behind: fault), "the parameters are invalid", remedy: fault.description)
     }
+  }
+
+  /// Whether the network does nothing that TCP would prevent.
+  package var allowsStreams: Bool {
+    quality.duplicate == 0 && quality.reorder == 0 && quality.corrupt == 0 && stabilisation == nil
   }
 
   /// The settings that may cause an invalid genesis, the likeliest first.
