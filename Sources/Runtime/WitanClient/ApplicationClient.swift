@@ -15,7 +15,7 @@ import Witan
 /// explains order, timeouts and cancellation.
 public final class ApplicationClient<App: ReplicatedApplication>: Sendable {
   /// The number of clients whose calls a node has room for on one connection.
-  public static var sharingLimit: Int { 64 }
+  public static var sharingLimit: Int { AdmissionLimits.keysPerLink }
 
   let shared: SharedLink
   let driver: ClientDriver

@@ -34,20 +34,20 @@ package struct Clients: RandomAccessCollection, Sendable {
   private let scheme: SignatureScheme
   private let firstTime: Micros
   private var restarts = 0
-  /// The address of each client. Clients at one address share their connections, and so have one
-  /// send window, which limits their bytes in flight.
-  private let addresses: [Int]
+  /// The link of each client. Clients on one link share their connections, and so have one send
+  /// window, which limits their bytes in flight.
+  private let links: [Int]
   private var windows: [Int: SendWindow<Int>] = [:]
-  /// The node that forwards for each address, unless its clients call the members directly.
+  /// The node that forwards for each link, unless its clients call the members directly.
   var choices: [Int: NodeChoice<Int>]
 
   init(
     _ signers: [Signer], of application: ApplicationSettings, genesis: Genesis,
-    scheme: SignatureScheme, firstNumber: UInt64, firstTime: Micros, addresses: [Int],
+    scheme: SignatureScheme, firstNumber: UInt64, firstTime: Micros, links: [Int],
     choices: [Int: NodeChoice<Int>]
   ) {
     self.choices = choices
-    self.addresses = addresses
+    self.links = links
     self.firstTime = firstTime
     self.application = application
     self.genesis = genesis
@@ -99,11 +99,11 @@ package struct Clients: RandomAccessCollection, Sendable {
     if case .call(let call, let tag, _) = event {
       fabric.emit(.clients, fabric.names.count + client, .called(call, tag: tag))
     }
-    let address = addresses[client]
-    if case .disconnected(let node) = event { choices[address]?.switchAway(from: node) }
-    windows[address, default: SendWindow()].configure(&all[client].engine, of: client)
+    let link = links[client]
+    if case .disconnected(let node) = event { choices[link]?.switchAway(from: node) }
+    windows[link, default: SendWindow()].configure(&all[client].engine, of: client)
     pass(event, to: client, on: &fabric)
-    while let next = windows[address]?.next() {
+    while let next = windows[link]?.next() {
       all[next].engine.isHeldBack = false
       pass(.timer, to: next, on: &fabric)
     }
@@ -113,7 +113,7 @@ package struct Clients: RandomAccessCollection, Sendable {
     all[client].engine.handle(
       event, at: Moment(fabric.now, timeOfDay: Timestamp(firstTime + fabric.now)))
     while let action = all[client].engine.next() { perform(action, of: client, on: &fabric) }
-    windows[addresses[client], default: SendWindow()].recordBytesInFlight(
+    windows[links[client], default: SendWindow()].recordBytesInFlight(
       of: client, with: all[client].engine)
     // Schedule the timer only if it is due before the one that is already set. A timer that fires
     // too early is harmless: the engine finds nothing to do, and the timer is set again.
@@ -150,7 +150,7 @@ package struct Clients: RandomAccessCollection, Sendable {
       let before = all[client].engine.waitingSince
       onForwardedResponse(frame, of: Int(member.rawValue), at: client, on: &fabric)
       guard all[client].engine.waitingSince != before else { return }
-      choices[addresses[client]]?.recordProgress(of: client, through: fabric.names[sender])
+      choices[links[client]]?.recordProgress(of: client, through: fabric.names[sender])
     case .message, .frame, .request, .query, .tunnelled: break
     }
   }
@@ -211,7 +211,7 @@ package struct Clients: RandomAccessCollection, Sendable {
     }
     let client = node - fabric.names.count
     guard
-      let forwarder = choices[addresses[client]]?.node(
+      let forwarder = choices[links[client]]?.node(
         for: client, waitingSince: all[client].engine.waitingSince, at: fabric.now)
     else { return fabric.post(content, from: node, to: machines, at: fabric.now) }
     let receivers = machines.map { fabric.names[$0] }

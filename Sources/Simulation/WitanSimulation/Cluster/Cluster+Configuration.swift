@@ -131,18 +131,26 @@ extension Cluster {
       return (0..<clients).map { $0 < addresses.count ? addresses[$0] : $0 }
     }
 
+    /// For each client, the index of the first client with which it shares its connections. An address
+    /// with more keys than one link may have uses several links.
+    var links: [Int] {
+      addresses.enumerated().map { client, first in
+        client - (client - first) % AdmissionLimits.keysPerLink
+      }
+    }
+
     /// For each client, the member of its organisation, if it calls through one.
     var ownMachines: [Int?] {
       let members = zip(gateways, through).flatMap { repeatElement($1, count: $0) }
       return (0..<clients).map { $0 < members.count ? members[$0] : nil }
     }
 
-    /// The nodes that the clients at each address call through: their own, and then all others.
+    /// The nodes that the clients on each link call through: their own, and then all others.
     var nodeChoices: [Int: NodeChoice<Int>] {
       var choices: [Int: NodeChoice<Int>] = [:]
-      for case (let address, let own?) in zip(addresses, ownMachines) {
+      for case (let link, let own?) in zip(links, ownMachines) {
         let count = replicas + reserve
-        choices[address] = NodeChoice(
+        choices[link] = NodeChoice(
           (0..<(clientsChangeNodes ? count : 1)).map { ReplicaID(UInt32((own + $0) % count)) })
       }
       return choices

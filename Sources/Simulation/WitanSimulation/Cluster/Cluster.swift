@@ -66,7 +66,7 @@ package struct Cluster: Sendable {
     clients = Clients(
       callers, of: application.settings, genesis: genesis, scheme: scheme,
       firstNumber: configuration.successor == nil ? 1 : 1 << 62,
-      firstTime: configuration.origin.time, addresses: configuration.addresses,
+      firstTime: configuration.origin.time, links: configuration.links,
       choices: configuration.nodeChoices)
     faultPlan = FaultPlan(draw: draw)
     environment = Environment(
