@@ -283,6 +283,10 @@ public struct Replica: Sendable {
   package var gatheredEvidence: [Evidence] { evidence.evidence }
   /// The time that a request, or the opening of a view, may take at present.
   package var viewTimeout: Micros { pacemaker.viewTimeout }
+  /// The time that a leader gets beyond the view timeout, for its own work.
+  package var timeoutExtension: Micros {
+    pacemaker.timeoutExtension(for: proposer.demand.validationTime)
+  }
   /// The number of times that the view timeout is currently doubled.
   package var backoff: UInt64 { pacemaker.backoff }
   /// The current length of a turn: the time for which a leader may lead before it is replaced.

@@ -105,9 +105,11 @@ struct StepChecker: Sendable {
     of action: HostAction, asTask task: UInt32, at machine: Int, _ uptime: Micros
   ) {
     switch action {
+    case .solve: return
     case .write, .checkInBackground: records[machine].timeouts.begin(task: task, at: uptime)
     default: break
     }
+    records[machine].timeouts.beginWork(task, at: uptime)
   }
 
   mutating func recordEnd(ofTask task: UInt32, at machine: Int, _ uptime: Micros) {

@@ -11,6 +11,9 @@ struct TimeoutRules: Sendable {
   private var longestRoundTrip: Micros = 0
   private var longestTask: Micros = 0
   private var taskStarts: [UInt32: Micros] = [:]
+  /// The longest period in which the machine always had work other than that of its solver.
+  private var longestWork: Micros = 0
+  private var work: (tasks: Set<UInt32>, began: Micros, ended: Micros) = ([], 0, 0)
   /// The number of times that the machine has suspected a leader and left its view. Each justifies
   /// one doubling of the timeout.
   var suspicions: UInt64 = 0
@@ -27,7 +30,16 @@ struct TimeoutRules: Sendable {
 
   mutating func begin(task: UInt32, at uptime: Micros) { taskStarts[task] = uptime }
 
+  mutating func beginWork(_ task: UInt32, at uptime: Micros) {
+    if work.tasks.isEmpty, uptime > work.ended { work.began = uptime }
+    work.tasks.insert(task)
+  }
+
   mutating func end(task: UInt32, at uptime: Micros) {
+    if work.tasks.remove(task) != nil {
+      work.ended = uptime
+      longestWork = max(longestWork, uptime - work.began)
+    }
     longestTask = max(longestTask, uptime - (taskStarts.removeValue(forKey: task) ?? uptime))
   }
 
@@ -38,6 +50,11 @@ struct TimeoutRules: Sendable {
     }
     if replica.turn > max(Micros(replica.parameters.viewTimeout) * 4, replica.viewTimeout * 2) {
       return "its turns last \(Human.time(replica.turn))"
+    }
+    // A leader may need twice as long for its work as this machine, but never waits for a solver.
+    if replica.timeoutExtension > longestWork * 2 {
+      return
+        "it extends its timeout by \(Human.time(replica.timeoutExtension)), although its own work took at most \(Human.time(longestWork))"
     }
     return allows(replica)
       ? nil
