@@ -29,6 +29,33 @@ extension LivenessTests {
     }
   }
 
+  @Test(.cases(2), arguments: [false, true])
+  func `the harm of a trickling leader ends soon after its turn`(pads: Bool) {
+    property { draw in
+      var scenario = Scenario.consortium()
+      scenario.seed = 1 + draw.choice(upTo: 999_999)
+      scenario.links = .streams
+      scenario.gateways = []
+      scenario.through = Array(draw.shuffled(1...5).prefix(3))
+      var leader = AdversaryRole("trickling-leader", machines: [0])
+      leader.custom = .init(leader.adversary, TricklingLeader(pads: pads))
+      scenario.adversaries = [leader]
+      draw.record("\(scenario)")
+      var users = Caller(keys: 64)
+      users.staysWithItsMember = true
+      var isRefused = false
+      let calls = try [users, users, users].run(in: scenario, for: .seconds(16), watching: .reports)
+      {
+        if case .report(.rejected(.refused(.busy), _, _)) = $0.event { isRefused = true }
+      }.joined()
+      // Only full blocks make an idle network look busy.
+      #expect(isRefused == pads)
+      let turn = Micros(Parameters().turn)
+      #expect(calls.map(\.time).max() ?? 0 <= turn + .seconds(pads ? 7 : 3))
+      #expect(calls.compactMap(\.failure) == [])
+    }
+  }
+
   @Test(.cases(4)) func `a client leaves a node that fails it, and doesn't return with each call`()
   {
     property { draw in

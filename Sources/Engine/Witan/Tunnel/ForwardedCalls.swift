@@ -9,6 +9,9 @@
 /// - The window shrinks with each call that the members refuse as busy.
 /// - It grows with time, and not with successes. An attacker could otherwise inflate it with cheap
 ///   calls, and then fill it with expensive ones.
+/// - It grows faster, up to doubling, for senders that wait without any call in flight. A faulty
+///   leader can have all calls refused, and the window must recover soon after its turn. A few
+///   hostile senders gain little by this, however many calls they send.
 struct ForwardedCalls: Sendable {
   struct Call: Sendable {
     let frame: [UInt8]
@@ -144,7 +147,8 @@ struct ForwardedCalls: Sendable {
     while let number = lingering.takeDue(at: now) { removeRoute(number) }
     let largest = AdmissionLimits.forwardedCalls.upperBound
     while window < largest, windowGrewAt + AdmissionLimits.windowGrowthInterval <= now {
-      window = min(largest, window + max(2, window / 8))
+      let unserved = waiting.laneCount(where: { loads[$0] == nil })
+      window = min(largest, window + max(2, window / 8, min(window, unserved)))
       windowGrewAt = windowGrewAt + AdmissionLimits.windowGrowthInterval
     }
     if window == largest { windowGrewAt = now }

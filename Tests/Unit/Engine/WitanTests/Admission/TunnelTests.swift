@@ -105,4 +105,16 @@ struct TunnelTests {
     tunnel.sendReadyCalls(at: .minutes(1))
     #expect(tunnel.timerDue == nil)
   }
+
+  @Test(arguments: [(senders: 64, sent: 16), (senders: 1, sent: 4)] as [(UInt64, Int)])
+  mutating func `a collapsed window doubles for many senders, but not for one sender's backlog`(
+    senders: UInt64, sent: Int
+  ) {
+    forward(network.request(0))
+    for member: ReplicaID in [1, 2] { respond(to: network.request(0), isBusy: true, from: member) }
+    let first = (1...64).count { forward(network.request($0), of: $0 % senders) }
+    tunnel.sendReadyCalls(at: AdmissionLimits.windowGrowthInterval * 2)
+    let later = actions().count { if case .send = $0 { true } else { false } }
+    #expect(first + later == sent)
+  }
 }
