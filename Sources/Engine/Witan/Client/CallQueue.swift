@@ -15,7 +15,7 @@ struct CallQueue: Sendable {
   private var waiting: ArraySlice<Call> = []
   /// The calls of the present request.
   private var sent: [Call] = []
-  private(set) var sentAt: Micros = 0
+  private var sentAt: Micros = 0
   /// The calls that have neither ended nor been cancelled.
   private var open: Set<UInt64> = []
 

@@ -158,12 +158,6 @@ public struct ClientEngine: Sendable {
   }
 
   package var bytesInFlight: Int { requests.bytesInFlight }
-  /// Whether the present request has waited longer than the members let it wait behind a backlog. It
-  /// then waits for something else, such as the solver.
-  var isOverdue: Bool { overdueAt.map { now.uptime >= $0 } ?? false }
-  private var overdueAt: Micros? {
-    requests.bytesInFlight > 0 ? requests.sentAt + AdmissionLimits.leastTimeLeft : nil
-  }
   package var needsRoom: Bool { requests.count > 0 && requests.bytesInFlight == 0 }
   package var tags: [UInt64] { calls.keys.sorted() }
 
@@ -176,8 +170,6 @@ public struct ClientEngine: Sendable {
     consider(pauses.first)
     consider(lastChances.first)
     consider(deliveries.retry)
-    // The `SendWindow` learns of an overdue request only after an event.
-    if !isOverdue { consider(overdueAt) }
     if requests.count > 0, !isHeldBack { consider(requests.pause?.until) }
     if rows.count > 0 { consider(rows.pause?.until) }
     consider(session.timerDue)

@@ -205,7 +205,7 @@ extension ClientSession {
     case .refused(.forbidden) where isQuorum:
       finish(outstanding.bundle, .failure(.forbidden), into: &effects)
     case .refused(let refusal) where includesCorrect && refusal.isBusy && !isCongested:
-      congestion = refusal
+      isCongested = true
       effects.append(.congested(refusal))
     default: return
     }
@@ -253,7 +253,7 @@ extension ClientSession {
     if case .requesting = phase { number += 1 }
     phase = .idle
     repeatsAt = nil
-    congestion = nil
+    isCongested = false
     effects.append(.finished(tag: bundle.tag, completion))
   }
 }

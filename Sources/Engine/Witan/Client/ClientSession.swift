@@ -82,9 +82,8 @@ package struct ClientSession: Sendable {
   /// The time at which the members last confirmed the network's latest block (`executed`). If that
   /// is too long ago, the next request begins with a probe.
   var confirmedAt: Micros?
-  /// The reason for which busy members have first refused the present request, if they have.
-  var congestion: Refusal?
-  var isCongested: Bool { congestion != nil }
+  /// Whether at least one correct member has refused the present request as busy.
+  var isCongested = false
   /// The time at which the present request or probe is sent again.
   var repeatsAt: Micros?
 

@@ -36,41 +36,25 @@ struct SendWindowTests {
     return try #require(request)
   }
 
-  /// Adds a client whose request the members refuse.
-  private mutating func send(refusedAs refusal: Refusal) throws {
-    let request = try send()
-    for member in 0...1 {
-      let reply = network.reply(to: request, .refused(refusal), at: 11, by: member)
-      handle(.reply(reply), by: clients.count - 1)
-    }
-  }
-
   private mutating func handle(_ event: ClientEngine.Event, by client: Int, at now: Micros = 0) {
     clients[client].handle(event, at: Moment(now, timeOfDay: 0))
     window.recordBytesInFlight(of: client, with: clients[client])
   }
 
-  @Test mutating func `a busy solver doesn't shrink the window`() throws {
-    try send(refusedAs: .solverBusy)
-    for _ in 0..<100 { try send() }
+  @Test(arguments: [Refusal.busy, .solverBusy])
+  mutating func `1 MiB may be in flight, besides the requests that were refused`(
+    as refusal: Refusal
+  ) throws {
+    for _ in 0..<15 { try send(bytes: 64 << 10) }
     #expect(!isFull)
-  }
-
-  @Test mutating func `a slow request fills a shrunk window until it is overdue`() throws {
-    try send(refusedAs: .busy)
-    #expect(!isFull, "a refused request leaves room for another")
-    try send()
-    handle(.timer, by: 1, at: .milliseconds(2_900))
-    #expect(isFull)
-    handle(.timer, by: 1, at: .seconds(3))
-    #expect(!isFull)
-  }
-
-  @Test mutating func `overdue requests count fully towards the 1 MiB`() throws {
-    while !isFull, clients.count < 100 {
-      try send(bytes: 64 << 10)
-      handle(.timer, by: clients.count - 1, at: .seconds(3))
+    let request = try send(bytes: 64 << 10)
+    for member in 0...1 {
+      #expect(isFull, "one member's refusal may be a lie")
+      let reply = network.reply(to: request, .refused(refusal), at: 11, by: member)
+      handle(.reply(reply), by: 15)
     }
-    #expect(clients.count == 16)
+    #expect(!isFull)
+    try send(bytes: 64 << 10)
+    #expect(isFull)
   }
 }

@@ -23,7 +23,7 @@ struct AdaptationTests {
   private static let parts: [any AdaptivePart.Type] = [
     ViewTimeouts.self, ExecutionLead.self, SaveDelays.self, MempoolOverload.self, Allowances.self,
     TransferTimeouts.self, ClientTimeouts.self, BusyBackoff.self, RequestSize.self,
-    SharedWindow.self, SlowMembers.self,
+    SlowMembers.self,
   ]
 
   @Test(arguments: parts.map { "\($0)" })

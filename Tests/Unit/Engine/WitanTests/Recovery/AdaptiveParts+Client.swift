@@ -1,6 +1,5 @@
 import WitanCrypto
 import WitanDraw
-import WitanStore
 
 @testable import Witan
 
@@ -122,58 +121,6 @@ struct RequestSize: AdaptivePart {
   }
 
   var abnormality: String? { lastCount == 200 ? nil : "a request has only \(lastCount) calls" }
-}
-
-/// The window of 16 clients that share their connections. In a good round, each that may send has a
-/// request executed.
-struct SharedWindow: AdaptivePart {
-  /// The window grows by an eighth in each round.
-  static let rounds = 32
-
-  private var window = SendWindow<Int>()
-  /// One client in three states.
-  private let idle: ClientEngine
-  private var sending: ClientEngine
-  private var refused: ClientEngine
-  private var lastCount = 0
-
-  init() throws {
-    let network = try Network()
-    var client = ClientHarness(network)
-    client.synchronize(at: 10)
-    idle = ClientEngine(of: KeyValueStore.settings, client.session)
-    sending = idle
-    let now = Moment(0, timeOfDay: 0)
-    sending.handle(
-      .call(try .submit([KeyValueStore.Command.put(key: [1], value: [2])]), tag: 1), at: now)
-    refused = sending
-    while let action = sending.next() {
-      guard case .broadcast(.request(let request), _) = action else { continue }
-      for id in 0...1 {
-        refused.handle(.reply(network.reply(to: request, .refused(.busy), at: 11, by: id)), at: now)
-      }
-    }
-  }
-
-  private mutating func runRound(isRefused: () -> Bool) {
-    let senders = (0..<16).filter { client in
-      var engine = idle
-      window.configure(&engine, of: client)
-      if !engine.isHeldBack { window.recordBytesInFlight(of: client, with: sending) }
-      return !engine.isHeldBack
-    }
-    for client in senders {
-      if isRefused() { window.recordBytesInFlight(of: client, with: refused) }
-      window.recordBytesInFlight(of: client, with: idle)
-    }
-    lastCount = senders.count
-  }
-
-  mutating func disturb(_ draw: inout Draw) { runRound { draw.chance(0.5) } }
-
-  mutating func runGoodRound() { runRound { false } }
-
-  var abnormality: String? { lastCount == 16 ? nil : "only \(lastCount) clients may send" }
 }
 
 /// The members that a client asks last for a certified read. A good round is any read.

@@ -21,7 +21,8 @@ struct AdmissionTests {
     _ = try network.offer(20 * load.times, seconds: 8, withLightClient: false)
     let overload = try network.offer(20 * load.times, seconds: 10, withLightClient: false)
     #expect(overload.heavy.successes >= 160 && overload.isOverloaded, "\(overload)")
-    _ = try network.offer(5, seconds: 5, withLightClient: false)
+    // Calls of the next three seconds may still fail behind the backlog, at the end of their timeout.
+    _ = try network.offer(5, seconds: 3 + 5, withLightClient: false)
     let later = try network.offer(5, seconds: 5)
     #expect(later.heavy.failures + later.light.failures == 0 && !later.isOverloaded, "\(later)")
     #expect(later.heavy.median < .milliseconds(200) && network.suspicions == 0)
