@@ -215,6 +215,15 @@ public struct ClientEngine: Sendable {
     session.othersCheckedMembersAt = time
   }
 
+  /// Records the latest block that the members have confirmed to another client on the same
+  /// connections. This client then needs no probe after a rest. A new client still probes, because it
+  /// must learn its key's last number.
+  mutating func recordOthersProgress(_ sequence: SequenceNumber, confirmedAt time: Micros) {
+    guard let own = session.confirmedAt, time > own else { return }
+    session.executed.raise(to: sequence)
+    session.confirmedAt = time
+  }
+
   /// Adopts the epoch changes that another client with the same settings has already verified.
   package mutating func catchUp(with other: LightClient, at moment: Moment) {
     now.uptime = max(now.uptime, moment.uptime)

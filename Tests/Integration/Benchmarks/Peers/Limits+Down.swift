@@ -98,7 +98,7 @@ extension Limits {
       "99.9th percentile", "first pause")
 
     section.add(
-      "A key that is new, or has rested for a minute, first asks for the latest block. These are the median latencies of seven simulated members:"
+      "A key that is new, or whose connections have been idle for a minute, first asks for the latest block. These are the median latencies of seven simulated members:"
     )
     let distances: KeyValuePairs<String, Micros> = [
       "one region, 1 ms apart": .milliseconds(1), "continents, 75 ms apart": .milliseconds(75),

@@ -3,7 +3,7 @@ import WitanStore
 
 @testable import Witan
 
-/// When the clients of one gateway hold each other back.
+/// What the clients on one link share.
 struct SendWindowTests {
   private let network: Network
   private let idle: ClientEngine
@@ -23,12 +23,12 @@ struct SendWindowTests {
     return newcomer.isHeldBack
   }
 
-  /// Adds a client that sends a request at the time 0, and returns that request.
+  /// Adds a client that begins a call, and returns its request or probe.
   @discardableResult
-  private mutating func send(bytes: Int = 1) throws -> Request {
+  private mutating func send(bytes: Int = 1, at now: Micros = 0) throws -> Request {
     clients.append(idle)
     let command = KeyValueStore.Command.put(key: [1], value: Array(repeating: 2, count: bytes))
-    handle(.call(try .submit([command]), tag: 1), by: clients.count - 1)
+    handle(.call(try .submit([command]), tag: 1), by: clients.count - 1, at: now)
     var request: Request?
     while let action = clients[clients.count - 1].next() {
       if case .broadcast(.request(let sent), _) = action { request = sent }
@@ -37,6 +37,7 @@ struct SendWindowTests {
   }
 
   private mutating func handle(_ event: ClientEngine.Event, by client: Int, at now: Micros = 0) {
+    window.configure(&clients[client], of: client)
     clients[client].handle(event, at: Moment(now, timeOfDay: 0))
     window.recordBytesInFlight(of: client, with: clients[client])
   }
@@ -56,5 +57,19 @@ struct SendWindowTests {
     #expect(!isFull)
     try send(bytes: 64 << 10)
     #expect(isFull)
+  }
+
+  @Test(arguments: [(rest: 30, probes: false), (rest: 90, probes: true)] as [(UInt64, Bool)])
+  mutating func `a rested key probes only if all keys have rested`(rest: UInt64, probes: Bool)
+    throws
+  {
+    let first = try send()
+    for member in 0...2 {
+      let reply = network.reply(to: first, .result([]), at: 5_000, by: member)
+      handle(.reply(reply), by: 0, at: .seconds(100))
+    }
+    let request = try send(at: .seconds(100 + rest))
+    #expect((request.number == 0) == probes)
+    #expect(probes || request.expiry > first.expiry.advanced(by: 4_000))
   }
 }
