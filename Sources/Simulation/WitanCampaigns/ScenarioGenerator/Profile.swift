@@ -59,7 +59,7 @@ public enum Profile: String, CaseIterable, Sendable {
         .endorsedRequests:
         1
       case .adversary: 0.7
-      case .flood, .streams: 0.3
+      case .flood, .streams, .manyCalls: 0.3
       case .crash, .crashBetweenActions: 0.2
       default: 0
       }

@@ -17,6 +17,7 @@ extension ScenarioDraft {
       drawRestarts(of: order[1], &draw)
     }
     drawLinks(&draw)
+    if draw.chance(profile.share(of: .manyCalls)) { shareKeys(&draw) }
     drawApplication(&draw)
     drawCustomAdversaries(&draw)
     guard isCustom else { return drawHostileUser(&draw) }
@@ -26,6 +27,14 @@ extension ScenarioDraft {
     scenario.window = 8
     scenario.blocks = 8
     scenario.eventLimit = nil
+  }
+
+  /// Puts all users of some organisations on one key, as a door does.
+  private mutating func shareKeys(_ draw: inout Draw) {
+    scenario.calls = scenario.gateways[0]
+    for organisation in 0..<draw.integer(in: 1...3) {
+      scenario.clients -= exchange(&scenario.gateways[organisation], with: 1) - 1
+    }
   }
 
   /// Floods are slow to simulate, so this one is short.

@@ -5,8 +5,9 @@ extension Scenario {
   ///
   /// Seven members with default parameters are 40 to 150 ms apart, and lose 1% of their messages.
   /// The member `down` never starts, which leaves room for one further fault. The users of three
-  /// organisations make small calls through their own members, some of them with claims. Two outside clients make
-  /// calls that cost a hundred times as much.
+  /// organisations call through their own members: they read, and send small commands and
+  /// transactions, some with claims or receipts. Two outside clients make calls that cost a hundred
+  /// times as much.
   public static func consortium(down: Int = 6, usersPerGateway: Int = 4) -> Scenario {
     var scenario = Scenario()
     scenario.replicas = 7
