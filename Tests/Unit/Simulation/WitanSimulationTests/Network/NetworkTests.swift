@@ -79,6 +79,32 @@ struct NetworkTests {
     #expect(fates(&quiet, 200, to: 2).map(\.arrival) != alone)
   }
 
+  @Test func `a stream has one latency, repeats what it loses, and keeps the order`() {
+    let quality = LinkQuality(latency: .uniform(low: 40_000, high: 150_000), loss: 0.2)
+    var network = network(quality) { $0.links = .streams }
+    func delays(from: Int, to: Int) -> [Micros] {
+      (1...UInt64(Self.sample)).compactMap { minute in
+        let arrival = fates(&network, 1, from: from, to: to, at: .minutes(minute))[0].arrival
+        return arrival.map { $0 - .minutes(minute) }
+      }
+    }
+    let there = delays(from: 0, to: 1)
+    let latency = there.min() ?? 0
+    #expect(delays(from: 1, to: 0).min() == latency && delays(from: 0, to: 2).min() != latency)
+    #expect(there.count >= Self.sample - 2, "only a long series of losses breaks a connection")
+    #expect(isShare(0.8, there.count { $0 == latency }))
+    #expect(isShare(0.2 * 0.8, there.count { $0 == latency * 3 + .milliseconds(50) }))
+
+    let burst = fates(&network, 100, from: 2, to: 3).compactMap(\.arrival)
+    #expect(burst == burst.sorted() && Set(burst).count > 1)
+  }
+
+  @Test(arguments: ["duplicate 0.1", "reorder 0.1", "corrupt 0.1", "gst 1s"])
+  func `streams exclude what TCP prevents`(statement: String) throws {
+    _ = try Scenario(parsing: statement)
+    #expect(throws: (any Error).self) { try Scenario(parsing: "links streams\n\(statement)") }
+  }
+
   // MARK: Cuts and clogs
 
   @Test func `a one-way cut affects one direction`() {
