@@ -1,5 +1,6 @@
 """Organisations on one machine. Each is a Unix user with a private folder and its own network namespace. Needs root."""
 import contextlib
+import ctypes
 import fcntl
 import heapq
 import os
@@ -45,7 +46,8 @@ class Internet:
     It can also lose a share of them, keep clients from leaving their site, and accept no connections for the sites behind a NAT."""
 
     def __init__(self, folder, program, start_command, round_trip):
-        self.folder, self.round_trip = folder, round_trip
+        self.folder = folder
+        self.delay = lambda sender, receiver: round_trip / 2
         self.is_cut = lambda sender, receiver: False
         self.loss, self.blocks_clients, self.behind_nat = 0, False, set()
         self.devices = []
@@ -81,7 +83,7 @@ class Internet:
                     continue
                 self.connections.add(ends)
                 busy[sender] = max(time.monotonic(), busy.get(sender, 0)) + len(packet) / self.bandwidth.get(sender, 1e12)
-                heapq.heappush(waiting, (busy[sender] + self.round_trip / 2, self.devices[receiver], packet))
+                heapq.heappush(waiting, (busy[sender] + self.delay(sender, receiver), self.devices[receiver], packet))
             while waiting and waiting[0][0] <= time.monotonic():
                 with contextlib.suppress(OSError):
                     os.write(*heapq.heappop(waiting)[1:])
@@ -112,6 +114,11 @@ class Organisation:
         self.address = f"10.0.{self.number}.{host}:7600"
         commands = f"link set lo up\naddr flush dev wan\naddr add 10.0.{self.number}.{host}/16 dev wan\nlink set wan txqueuelen 10000 up\n"
         subprocess.run([*self.enter, "ip", "-batch", "-"], input=commands, text=True, check=True)
+
+    def move_thread_here(self):
+        """Puts the calling thread into this machine's network."""
+        with open(f"/proc/{self.machine.pid}/ns/net") as network:
+            assert ctypes.CDLL(None).setns(network.fileno(), 0) == 0
 
     def attempt(self, script, **variables):
         """Runs commands in the operator's shell. Returns the exit code and all output."""

@@ -17,7 +17,8 @@ enum EntryPoint {
         "consortium", "signed transfers between a million accounts, at a steady rate",
         Consortium.table
       ),
-      ("peers", "four nodes beside four members of etcd", { try Comparison().table() }),
+      ("peers.local", "four nodes beside four members of etcd", { try Comparison().table() }),
+      ("peers.wide", "each kind of call over a wide area, beside etcd", WideArea.table),
       ("limits.costs", "processor time by thread, bytes and signatures of a write", Limits.costs),
       ("limits.syncs", "the syncs for which a request waits in sequence", Limits.syncs),
       ("limits.overload", "twice the load that a network can carry", Limits.overload),
@@ -36,12 +37,13 @@ enum EntryPoint {
     Runs the benchmarks with these names, or of these groups; by default all. Exits
     with 1 if a figure exceeds its limit. "peers", "limits" and "state" need witan in
     the same folder. "peers" also needs etcd, and "limits.costs" Valgrind: run
-    .ci/setup --peers. "consortium", "peers" and "limits" always print Markdown.
+    .ci/setup --peers. "peers.wide" needs root, and registry in the same folder.
+    "consortium", "peers" and "limits" always print Markdown.
     --page replaces the measured sections of the page "Performance and limits".
 
     Example:
       WITAN_TESTS=all swift build -c release
-      .build/release/witan-bench ledger peers
+      .build/release/witan-bench ledger peers.local
     """
 
   static func main() {
