@@ -23,10 +23,6 @@ struct CallQueue: Sendable {
   /// reply is full, so without this limit the calls at its end would be sent many times.
   private var limit: Int
 
-  /// The size in bytes up to which calls may share a request. Like a congestion window, it shrinks
-  /// to half the size of a request that had to be repeated, and otherwise grows in small steps.
-  private var room = Bounds.blockBytes
-
   /// The shortest time that any request has taken (`least`), and the shortest time since the latest
   /// request of at most two calls, including that request (`lately`).
   private var latency = (least: Micros(.max), lately: Micros(.max))
@@ -76,7 +72,6 @@ struct CallQueue: Sendable {
     pause = nil
     guard sent.isEmpty else { return nil }
     sentAt = now
-    let byteLimit = min(byteLimit, room)
     var size = Request.footprint(of: [Request.separateCalls])
     while let call = waiting.first {
       if open.contains(call.tag) {
@@ -107,12 +102,10 @@ struct CallQueue: Sendable {
   ///
   /// A reply may cover only the first calls of a shared request. The others weren't executed, and
   /// are queued again. If not even the first call was executed, it gets a request of its own.
-  mutating func finish(reply: [UInt8]?, wasRepeated: Bool = false, at now: Micros) -> [(
+  mutating func finish(reply: [UInt8]?, at now: Micros) -> [(
     tag: UInt64, results: ArraySlice<CallResult>
   )] {
     var calls = exchange(&sent, with: [])
-    let least = AdmissionLimits.smallRequestBytes
-    room = wasRepeated ? max(least, bytesInFlight / 2) : min(room + least, Bounds.blockBytes)
     bytesInFlight = 0
     // Callers often make their next call as soon as they have a result, so wait briefly for them.
     // Otherwise the first would get a request of its own, and the others would have to wait for

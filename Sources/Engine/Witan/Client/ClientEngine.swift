@@ -400,8 +400,7 @@ public struct ClientEngine: Sendable {
     for effect in effects {
       switch effect {
       case .broadcast(let request):
-        let excepted = deliveries.recordBroadcast(
-          request, areRepliesDue: session.areRepliesDue, at: now.uptime)
+        let excepted = deliveries.recordBroadcast(request, at: now.uptime)
         actions.append(.broadcast(.request(request), except: excepted))
       case .askAll(let query): actions.append(.broadcast(.query(query), except: []))
       case .ask(let query, let replica): actions.append(.send(.query(query), to: replica))
@@ -426,11 +425,11 @@ public struct ClientEngine: Sendable {
     if bytes != nil { firstUnansweredQuery = nil }
     var parts: [(tag: UInt64, results: ArraySlice<CallResult>)] = []
     if sessionTag == Self.requestTag {
-      let wasRepeated = exchange(&deliveries, with: Deliveries()).wasRepeated
+      deliveries = Deliveries()
       // The session has learned of a lower request size limit since these calls were packed
       // together. Nothing was sent, so queue the calls again for smaller requests.
       if case .failure(.notSent(.tooLarge)) = result, requests.requeueIfShared() { return }
-      parts = requests.finish(reply: bytes, wasRepeated: wasRepeated, at: now.uptime)
+      parts = requests.finish(reply: bytes, at: now.uptime)
     } else if sessionTag == Self.rowsTag {
       parts = rows.finish(reply: bytes, at: now.uptime)
     } else if let tag = queries.removeValue(forKey: sessionTag) {

@@ -8,20 +8,12 @@ struct Deliveries: Sendable {
   /// The busy members that got the request again after the last back-off, and the time until which
   /// they may keep it queued without replying. They get no further copy before then.
   private var retried: (members: [ReplicaID], until: Micros) = ([], 0)
-  /// Whether the request was repeated because members refused it as busy or stayed silent. They may
-  /// have had no room for it, so the client makes its next request smaller.
-  private(set) var wasRepeated = false
   private var backoff = AdmissionLimits.backoff.lowerBound
 
   /// Records that a request is being broadcast, for the first time or again. Returns the members to
   /// leave out, because they are busy or have just got another copy.
-  mutating func recordBroadcast(_ new: Request, areRepliesDue: Bool, at now: Micros) -> [ReplicaID]
-  {
-    if request != new {
-      self = Deliveries(request: new)
-    } else if !areRepliesDue {
-      wasRepeated = true
-    }
+  mutating func recordBroadcast(_ new: Request, at now: Micros) -> [ReplicaID] {
+    if request != new { self = Deliveries(request: new) }
     return now < retried.until ? busy + retried.members : busy
   }
 
@@ -41,7 +33,6 @@ struct Deliveries: Sendable {
   mutating func takeRetries(at now: Micros) -> [ReplicaID] {
     guard retry.map({ $0 <= now }) == true else { return [] }
     retry = nil
-    wasRepeated = true
     backoff = min(backoff * 2, AdmissionLimits.backoff.upperBound)
     retried = (exchange(&busy, with: []), now + AdmissionLimits.longestRequestWait)
     return retried.members

@@ -62,7 +62,7 @@ struct BusyBackoff: AdaptivePart {
 
   mutating func disturb(_ draw: inout Draw) {
     let request = network.request(number)
-    _ = deliveries.recordBroadcast(request, areRepliesDue: false, at: now)
+    _ = deliveries.recordBroadcast(request, at: now)
     deliveries.recordBusy(request.digest, from: ReplicaID(draw.integer(in: 0...3)), at: now)
     now = now + draw.span()
     _ = deliveries.takeRetries(at: now)
@@ -70,14 +70,14 @@ struct BusyBackoff: AdaptivePart {
 
   mutating func runGoodRound() {
     number += 1
-    _ = deliveries.recordBroadcast(network.request(number), areRepliesDue: false, at: now)
+    _ = deliveries.recordBroadcast(network.request(number), at: now)
   }
 
   var abnormality: String? {
     var copy = deliveries
     let request = network.request(number)
-    let skipped = copy.recordBroadcast(request, areRepliesDue: true, at: now)
-    guard skipped.isEmpty, !copy.wasRepeated else {
+    let skipped = copy.recordBroadcast(request, at: now)
+    guard skipped.isEmpty else {
       return "it remembers that \(skipped) were busy"
     }
     copy.recordBusy(request.digest, from: 0, at: now)
@@ -88,7 +88,7 @@ struct BusyBackoff: AdaptivePart {
 
 /// The number of calls in a shared request, while 200 of them wait. A good round is a request of 10 ms.
 struct RequestSize: AdaptivePart {
-  /// The number doubles with each request, and the size grows by 8 KiB.
+  /// The number doubles with each request.
   static let rounds = 8
 
   private var queue = CallQueue(firstLimit: AdmissionLimits.firstCalls)
@@ -96,7 +96,7 @@ struct RequestSize: AdaptivePart {
   private var now: Micros = 0
   private var lastCount = 0
 
-  private mutating func request(span: Micros, percentAnswered: Int, wasRepeated: Bool) {
+  private mutating func request(span: Micros, percentAnswered: Int) {
     while queue.count < 200 {
       tag += 1
       queue.add([[UInt8](repeating: 1, count: 200)], tag: tag, timeout: .seconds(30))
@@ -107,17 +107,16 @@ struct RequestSize: AdaptivePart {
     now = now + span
     let results = repeatElement(
       CallResult.success([]).encoded, count: max(1, lastCount * percentAnswered / 100))
-    _ = queue.finish(reply: Array(results.joined()), wasRepeated: wasRepeated, at: now)
+    _ = queue.finish(reply: Array(results.joined()), at: now)
   }
 
   mutating func disturb(_ draw: inout Draw) {
     request(
-      span: draw.span(), percentAnswered: draw.pick([100, 100, 50, 0]) ?? 100,
-      wasRepeated: draw.chance(0.5))
+      span: draw.span(), percentAnswered: draw.pick([100, 100, 50, 0]) ?? 100)
   }
 
   mutating func runGoodRound() {
-    request(span: .milliseconds(10), percentAnswered: 100, wasRepeated: false)
+    request(span: .milliseconds(10), percentAnswered: 100)
   }
 
   var abnormality: String? { lastCount == 200 ? nil : "a request has only \(lastCount) calls" }
