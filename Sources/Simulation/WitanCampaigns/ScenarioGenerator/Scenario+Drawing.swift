@@ -229,6 +229,9 @@ struct ScenarioDraft {
       scenario.unitTimes = (0..<draw.integer(in: 1...3)).map { _ in
         Micros(draw.integer(in: most / 4...most))
       }
+      // A full block then takes at most a view timeout. With the default budget it would take twenty,
+      // and simulating the flood that arrives meanwhile would take minutes.
+      if scenario.application.isStore { scenario.budget = 500 }
     }
     guard draw.chance(profile.share(of: .slowWork)) else { return }
     func time(upTo most: Micros) -> Distribution {
