@@ -177,7 +177,10 @@ extension Engine {
     statistics.recordSaveWait(isWaiting: false, at: now.uptime)
     checksums = []
     recordNewState(isCheckpoint: true)
-    for question in postponed { ask(question) }
+    for question in postponed {
+      mempool.recordResumed(question, at: now.uptime)
+      ask(question)
+    }
     postponed = []
   }
 
