@@ -31,7 +31,7 @@ extension FinalPhase {
     // Make execution independent of a command's cost, because only message delays are measured
     // here.
     run.cluster.configuration.unitTimes = []
-    try demand(within: limitWithWaitingClaims) { phase in
+    try demand(within: limit, plusPerRequest: longestClaim) { phase in
       let hasBacklog = phase.members.allSatisfy {
         phase.run.cluster.machines[$0].host.waitingRequests > 0
       }
@@ -47,7 +47,7 @@ extension FinalPhase {
     guard isStore, var other = run.draw.pick(storeSamples) else { return }
     if other.needsSolvers {
       // Even a light claim waits for the short attempts at those that adversaries have left behind.
-      try demand(within: limitWithWaitingClaims, or: .leak) { phase in
+      try demand(within: limit, plusPerRequest: longestClaim, or: .leak) { phase in
         phase.members.first {
           phase.run.cluster.machines[$0].host.busyResources.contains("the solver's places")
         }

@@ -236,13 +236,11 @@ struct FinalPhase {
 
   // MARK: Idleness
 
-  /// The time that the members may need to empty their queues. Adversaries may have left endless
-  /// claims there. Each can keep a solver busy for a second, and for another with each 500,000 steps
-  /// of its budget, as `Documentation/Build/Claims.md` says.
-  var limitWithWaitingClaims: Micros {
-    let waiting = members.map { run.cluster.machines[$0].host.waitingRequests }.max() ?? 0
-    let budget = UInt64(run.cluster.parameters.claimBudget)
-    return limit + (Micros.seconds(1) + .seconds(1) * budget / 500_000) * UInt64(waiting)
+  /// The time for which one waiting request may keep a solver busy, if an adversary has given it an
+  /// endless claim: a second, and another for each 500,000 steps of its budget, as
+  /// `Documentation/Build/Claims.md` says.
+  var longestClaim: Micros {
+    .seconds(1) + .seconds(1) * UInt64(run.cluster.parameters.claimBudget) / 500_000
   }
 
   /// Demands that the cluster settles without further requests: the last write gets a stable
@@ -270,7 +268,7 @@ struct FinalPhase {
     var busy = members.flatMap { node in
       run.cluster.machines[node].host.busyResources.map { (node: node, name: $0) }
     }
-    try demand(within: limitWithWaitingClaims, or: .leak) { phase in
+    try demand(within: limit, plusPerRequest: longestClaim, or: .leak) { phase in
       busy.removeAll { !phase.run.cluster.machines[$0.node].host.busyResources.contains($0.name) }
       return busy.first.map { "\(phase.run.cluster.name(of: $0.node)) doesn't reset \($0.name)" }
     }
@@ -307,20 +305,26 @@ struct FinalPhase {
 
   /// Runs the simulation until `missing` returns nil. If that takes longer than `span`, records a
   /// violation with the text that `missing` returned. With `underLoad`, each idle client begins a
-  /// call after each check.
+  /// call after each check. The span grows by `allowance` for each request in the longest queue that
+  /// a member has meanwhile, because an adversary's requests may still be on their way.
   ///
   /// The pauses between checks grow, or a long wait on fast links would take millions of events.
   /// They stay short compared with a leader's turn, because idle time doesn't count towards the
   /// turn, which would then hardly advance.
   mutating func demand(
-    within span: Micros, underLoad: Bool = false, or kind: Violation.Kind = .liveness,
-    _ missing: (inout Self) -> String?
+    within span: Micros, plusPerRequest allowance: Micros = 0, underLoad: Bool = false,
+    or kind: Violation.Kind = .liveness, _ missing: (inout Self) -> String?
   ) throws {
-    let end = run.cluster.now + span
+    let began = run.cluster.now
+    var end = began + span
     let longest = max(delay * 5, Micros(run.cluster.parameters.turn) / 8)
     var pause = delay * 2
     while let text = missing(&self) {
-      guard run.cluster.now < end else { try fail("\(text) within \(Human.time(span))", kind) }
+      let waiting = members.map { run.cluster.machines[$0].host.waitingRequests }.max() ?? 0
+      end = max(end, began + span + allowance * UInt64(waiting))
+      guard run.cluster.now < end else {
+        try fail("\(text) within \(Human.time(end - began))", kind)
+      }
       if underLoad { run.askIdleClients() }
       try wait(for: min(end - run.cluster.now, pause))
       pause = min(longest, pause * 5 / 4)
