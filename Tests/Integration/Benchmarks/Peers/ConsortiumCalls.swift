@@ -48,6 +48,8 @@ struct ConsortiumCalls {
 
   private(set) var ownKeys: [Kind: StoreLoad.Tally] = [:]
   private(set) var sharedKey: [Kind: StoreLoad.Tally] = [:]
+  /// The failed calls of the organisation with a shared key, and all other failed calls.
+  private(set) var sharedKeyFailures = 0
   private(set) var failures = 0
 
   private let scenario: Scenario
@@ -117,7 +119,10 @@ struct ConsortiumCalls {
 
   private mutating func makeUsersCall(in organisation: Int) throws {
     let keys = organisations[organisation].clients
-    let client = draw.pick(Array(draw.chance(0.9) ? keys.prefix(Self.activeUsers) : keys)) ?? 0
+    // A user waits for one call before making the next, so another user makes this one.
+    let free = keys.filter { cluster.clients[$0].unfinished == 0 }
+    let users = draw.chance(0.9) ? Array(free.prefix(Self.activeUsers)) : free
+    let client = draw.pick(users) ?? keys.lowerBound
     let kind = draw.pick(Self.mixture) ?? .command
     let call: ClientCall
     switch kind {
@@ -148,7 +153,10 @@ struct ConsortiumCalls {
   private mutating func onFinished(_ call: FinishedCall) throws {
     guard let purpose = open.removeValue(forKey: call.tag) else { return }
     let outcome = try? call.result.get()
-    if outcome == nil { failures += 1 }
+    if outcome == nil {
+      let isShared = organisations.contains { $0.sharesKey && $0.clients.contains(call.client) }
+      if isShared { sharedKeyFailures += 1 } else { failures += 1 }
+    }
     switch purpose {
     case .user(let kind, let index, let began):
       guard let outcome else { return }
