@@ -32,6 +32,7 @@ enum WideArea {
       turn. In the busy network, calls begin at random times, whether or not earlier ones have ended.
       """)
     var rows: [[String]] = []
+    var failures: [String: Int] = [:]
     for kind in ConsortiumCalls.Kind.allCases {
       var row = [kind.rawValue, results.rates["\(kind)"]?.shortDescription ?? ""]
       for (load, system) in [results.alone, results.busy].flatMap({ [($0, "witan"), ($0, "etcd")] })
@@ -40,8 +41,7 @@ enum WideArea {
           row.append("")
           continue
         }
-        section.check(
-          "failures of \(system): \(kind.rawValue)", Double(calls.failures), isIn: 0...0)
+        failures[system, default: 0] += calls.failures
         var tally = StoreLoad.Tally()
         tally.latencies = calls.seconds.map { $0 / results.delay }
         row.append(
@@ -52,6 +52,10 @@ enum WideArea {
     section.add(
       table: rows, "call", "a second at each busy door", "Witan, alone", "etcd, alone",
       "Witan, busy", "etcd, busy")
+    section.add(
+      "The table leaves out the calls that failed or timed out after two minutes: \(failures["witan"] ?? 0) of Witan's, and \(failures["etcd"] ?? 0) of etcd's."
+    )
+    section.check("failed calls", Double(failures.values.reduce(0, +)), isIn: 0...0)
     return section
   }
 
