@@ -100,10 +100,14 @@ extension FinalPhase {
   /// slow ones. Single attempts may be slow because of a change of leader, an empty block or a full
   /// window. A slow attempt during which the view changed doesn't reset the count of fast ones,
   /// because a leader's turn may be too short for two attempts.
+  ///
+  /// An attempt doesn't count as slow while older requests are still being worked off. Those that
+  /// only some members hold may run late, when one of these members leads.
   private mutating func demandSpeed(of sample: Sample) throws {
     var pause: Micros = 0
     var prompt = 0
     var slow: [Micros] = []
+    var leastBacklog = backlog
     while prompt < 2 {
       // A client that has been idle first asks for the latest block, which takes a round trip.
       let wasIdle = exchange(&pause, with: 0) > Micros(ClientSettings().probeInterval)
@@ -115,6 +119,10 @@ extension FinalPhase {
         continue
       }
       if run.viewChanges.count == views { prompt = 0 }
+      guard backlog >= leastBacklog else {
+        leastBacklog = backlog
+        continue
+      }
       slow.append(time)
       if slow.count == 12 {
         try fail(
@@ -124,6 +132,11 @@ extension FinalPhase {
       pause = delay * (1 << min(slow.count, 6))
       try wait(for: pause)
     }
+  }
+
+  /// The requests that wait at the members, counted once for each member.
+  private var backlog: Int {
+    members.reduce(0) { $0 + run.cluster.machines[$1].host.waitingRequests }
   }
 
   /// Makes the calls at once as client 0, and returns the time until the last one ends. A call that
