@@ -38,8 +38,6 @@ struct ClaimAmbush: Adversary {
   private static let ticksPerTurn: UInt64 = 16
   /// More than a node of a usual size has workers.
   private static let endlessClaims = 6
-  /// The bursts follow each other at intervals of a leader's turn.
-  private static let bursts: UInt64 = 4
   /// Among n members, a request causes n² messages, and again in each round for as long as it lacks
   /// a quorum, which is likelier in a large cluster. So the bursts shrink with n³. This is the limit
   /// on their product for the whole coalition, which leaves hundreds of requests for seven members.
@@ -118,13 +116,16 @@ struct ClaimAmbush: Adversary {
     -> Micros
   {
     let time = Micros.milliseconds(150)
-    let preparation = time * 4 * Self.bursts * UInt64(groups.count)
+    // The bursts follow each other at intervals of a leader's turn. Each stays in the queues for as
+    // long as it lacks a quorum, so a large cluster gets only one.
+    let bursts: UInt64 = context.members.count <= 7 ? 4 : 1
+    let preparation = time * 4 * bursts * UInt64(groups.count)
     let cube = context.members.count * context.members.count * context.members.count
     burstSize = min(
       context.draw.integer(in: 300...450), 2 * Int(context.parameters.blockRequestLimit),
       Self.burstLimit / (cube * groups.count * max(1, context.coalition.signers.count)))
     for holders in groups {
-      for burst in 0..<Self.bursts {
+      for burst in 0..<bursts {
         let number = UInt64(context.machine) << 48 | UInt64(baits.count)
         let bait = Bait(
           command: .solve(number, taking: time, budget: context.parameters.claimBudget / 2),
