@@ -29,7 +29,7 @@ final class ClientDriver: @unchecked Sendable {
 
   func nextTag() -> UInt64 { lastTag.add(1, ordering: .relaxed).newValue }
 
-  func awaits(_ reply: Reply) -> Bool { engine.session.awaits(reply) }
+  func awaits(_ reply: Reply) -> Bool { engine.quorumClient.awaits(reply) }
 
   /// Takes an event on the calling task's thread. Returns whether ``handleArrivals()`` must be
   /// scheduled.
@@ -54,7 +54,7 @@ final class ClientDriver: @unchecked Sendable {
   /// Takes over the members that the link knows.
   func catchUp() {
     link.drivers[key] = self
-    engine.catchUp(with: link.share(engine.session.light), at: SystemClock.now)
+    engine.catchUp(with: link.share(engine.quorumClient.light), at: SystemClock.now)
     performActions()
   }
 
@@ -84,7 +84,7 @@ final class ClientDriver: @unchecked Sendable {
     backlog.withLock { $0 = waiting }
     while let action = engine.next() { perform(action) }
     link.window.recordBytesInFlight(of: key, with: engine)
-    if callers.count < open { link.share(engine.session.light) }
+    if callers.count < open { link.share(engine.quorumClient.light) }
     // An early timer finds nothing to do, and is set again.
     guard let due = engine.timerDueMicros, due < timer?.due ?? Micros(.max) else { return }
     if let timer { link.loop.cancel(timer.id) }
@@ -134,7 +134,7 @@ final class ClientDriver: @unchecked Sendable {
       callers.removeValue(forKey: tag)?.resume(returning: result.mapError { $0 })
     case .enteredEpoch(_, let next):
       members.withLock { $0 = next }
-      link.share(engine.session.light)
+      link.share(engine.quorumClient.light)
     case .congested(let refusal):
       link.log(refusal.isBusy ? .notice : .warning, "a request has to wait: \(refusal)")
     case .ignored(let replica, let error): link.log(.debug, "ignored \(replica): \(error)")

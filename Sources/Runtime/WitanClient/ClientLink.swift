@@ -96,7 +96,7 @@ final class ClientLink: @unchecked Sendable {
   func onFrame(_ frame: [UInt8], from replica: ReplicaID, authenticatedKey: PublicKey? = nil) {
     guard !Call.isQuestion(frame) else { return onAnswerToQuestion(frame, from: replica) }
     // Invalid frames are ignored: other replicas answer, too. A frame in another member's name
-    // would make a session give up on that member.
+    // would make a client give up on that member.
     if frame.first == StatementKind.reply.rawValue, let reply = try? Reply(decoding: frame) {
       if reply.signer == replica { onReplyToRelayedRequest(reply) }
       // A faulty leader can make correct replicas refuse many old requests: that costs no credit.

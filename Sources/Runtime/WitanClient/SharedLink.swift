@@ -23,9 +23,9 @@ package final class SharedLink: Sendable {
         of: application, genesis: genesis, from: checkpoint, signer: signer,
         timeOfDay: SystemClock.timeOfDay, scheme: .remembered(Self.verified), settings: settings)
     }
-    let session = makeEngine(Signer(publicKey: PublicKey()) { _ in Signature() }).session
+    let quorumClient = makeEngine(Signer(publicKey: PublicKey()) { _ in Signature() }).quorumClient
     link = try ClientLink(
-      from: session.light, among: session.members, over: route, log: log)
+      from: quorumClient.light, among: quorumClient.members, over: route, log: log)
   }
 
   deinit { link.loop.stop() }

@@ -30,12 +30,12 @@ struct WrongAnswerTests {
   ) throws {
     let set = try Self.made.get().set
     guard case .answers(let answers, let query) = try set.forgedPast() else { return }
-    var session = ClientSession(genesis: set.genesis, signer: set.client, timeOfDay: 0)
-    var effects: [ClientSession.Effect] = []
-    session.handle(
+    var quorumClient = QuorumClient(genesis: set.genesis, signer: set.client, timeOfDay: 0)
+    var effects: [QuorumClient.Effect] = []
+    quorumClient.handle(
       .read(tag: 1, question: query.content, .certified(since: 0)), at: 0, into: &effects)
-    if isKnown { try session.light.follow(set.change) }
-    session.handle(.answer(answers[0]), at: 0, into: &effects)
+    if isKnown { try quorumClient.light.follow(set.change) }
+    quorumClient.handle(.answer(answers[0]), at: 0, into: &effects)
     let isAnswered = effects.contains {
       if case .finished(1, .success) = $0 { true } else { false }
     }
@@ -48,32 +48,33 @@ struct WrongAnswerTests {
   @Test(.enabled(if: access("/usr/bin/node", X_OK) == 0, "there is no Node.js"))
   func javaScript() throws { try check(with: "/usr/bin/node", "wrong-answers.mjs") }
 
-  /// Whether the result that a session accepts is the true one; nil if it accepts none.
+  /// Whether the result that a client accepts is the true one; nil if it accepts none.
   private func accept(_ response: WrongAnswers.Response, in set: WrongAnswers) throws -> Bool? {
-    var session = ClientSession(genesis: set.genesis, signer: set.client, timeOfDay: 0)
-    var effects: [ClientSession.Effect] = []
-    try session.light.follow(set.change)
-    session.enterLatestEpoch(into: &effects)
-    session.executed.raise(to: 200)
+    var quorumClient = QuorumClient(genesis: set.genesis, signer: set.client, timeOfDay: 0)
+    var effects: [QuorumClient.Effect] = []
+    try quorumClient.light.follow(set.change)
+    quorumClient.enterLatestEpoch(into: &effects)
+    quorumClient.executed.raise(to: 200)
     switch response {
     case .replies(let replies):
-      let tally = ReplyTally(for: set.request, among: session.members, in: session.light.epoch)
-      let bundle = ClientSession.Bundle(tag: 1, operations: [], needsReceipt: false)
-      session.phase = .requesting(.init(bundle: bundle, tally: tally))
+      let tally = ReplyTally(
+        for: set.request, among: quorumClient.members, in: quorumClient.light.epoch)
+      let bundle = QuorumClient.Bundle(tag: 1, operations: [], needsReceipt: false)
+      quorumClient.phase = .requesting(.init(bundle: bundle, tally: tally))
       for reply in replies {
         // The thief of the retired keys can prove them to a connection, too.
         let retired = set.genesis.members.members.first { $0.id == reply.signer }?.key
-        session.handle(.reply(reply, authenticatedKey: retired), at: 0, into: &effects)
+        quorumClient.handle(.reply(reply, authenticatedKey: retired), at: 0, into: &effects)
       }
     case .answers(let answers, let query):
-      let read: ClientSession.Read =
+      let read: QuorumClient.Read =
         switch query.mode {
         case .fast: .fast()
         case .certified(let since): .certified(since: since)
         case .attested(let since): .attested(since: since)
         }
-      session.handle(.read(tag: 1, question: query.content, read), at: 0, into: &effects)
-      for answer in answers { session.handle(.answer(answer), at: 0, into: &effects) }
+      quorumClient.handle(.read(tag: 1, question: query.content, read), at: 0, into: &effects)
+      for answer in answers { quorumClient.handle(.answer(answer), at: 0, into: &effects) }
     }
     for case .finished(_, .success(let result)) in effects {
       if case .replies = response { return result.bytes == WrongAnswers.result }

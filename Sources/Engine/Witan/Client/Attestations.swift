@@ -5,7 +5,7 @@
 /// asking the members that have answered, and keeps their earlier answers too. By the time that the
 /// distant member's next answer arrives, the others have also answered from its checkpoint.
 struct Attestations: Sendable {
-  typealias Content = ClientSession.AnswerContent
+  typealias Content = QuorumClient.AnswerContent
 
   /// The number of different answers that are kept for each member. With the default settings, they
   /// cover at least twelve seconds.

@@ -50,7 +50,7 @@ struct CallQueue: Sendable {
   mutating func add(
     _ operations: [[UInt8]], tag: UInt64, isAlone: Bool = false, timeout: Micros? = nil
   ) {
-    // The session refuses a whole request if one operation is empty. Such a call is therefore sent
+    // The quorum client refuses a whole request if one operation is empty. Such a call is therefore sent
     // alone, so that it doesn't make other calls fail.
     let canShare = !isAlone && operations.count == 1 && !operations[0].isEmpty
     waiting.append(Call(tag: tag, operations: operations, isAlone: !canShare, timeout: timeout))

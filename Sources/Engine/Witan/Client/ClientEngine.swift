@@ -8,8 +8,8 @@
 //
 // 1. What callers see: `ClientCall` (a call and its outcome), `ClientError` (its errors),
 //    `ClientSettings`.
-// 2. The protocol: `ClientSession` (states and overview), `ClientSession+Interface` (inputs and
-//    effects), `ClientSession+Requests` (writes), `ClientSession+Reads` (reads and epoch changes),
+// 2. The protocol: `QuorumClient` (states and overview), `QuorumClient+Interface` (inputs and
+//    effects), `QuorumClient+Requests` (writes), `QuorumClient+Reads` (reads and epoch changes),
 //    `ReadStrategy` (which kind of read to try next).
 // 3. Counting the members' responses: `MemberTally` (one vote for each member), `ReplyTally`
 //    (replies to a request), `Attestations` (answers from checkpoints), `ReportedProgress` (the
@@ -79,17 +79,17 @@ public struct ClientEngine: Sendable {
     var isLate = false
     /// Nil unless the call is a read.
     var strategy: ReadStrategy?
-    /// The tag under which the session runs this read's latest query. Nil if the call has only been
+    /// The tag under which the quorum client runs this read's latest query. Nil if the call has only been
     /// part of shared requests or shared fast reads.
     var query: UInt64?
   }
 
-  /// The tags under which the session runs the present request, and the fast read that serves all
+  /// The tags under which the quorum client runs the present request, and the fast read that serves all
   /// calls for single rows. Queries that serve only one call get higher tags.
   private static let requestTag: UInt64 = 1
   private static let rowsTag: UInt64 = 2
 
-  package private(set) var session: ClientSession
+  package private(set) var quorumClient: QuorumClient
   private let sharesRequests: Bool
   private var now = Moment(0, timeOfDay: 0)
   private var actions: ArraySlice<Action> = []
@@ -97,7 +97,7 @@ public struct ClientEngine: Sendable {
   private var calls: [UInt64: OpenCall] = [:]
   private var requests = CallQueue(firstLimit: AdmissionLimits.firstCalls)
   private var rows = CallQueue()
-  /// Maps the session's tag of each query that serves only one call to the tag of that call.
+  /// Maps the quorum client's tag of each query that serves only one call to the tag of that call.
   private var queries: [UInt64: UInt64] = [:]
   private var lastQuery = Self.rowsTag
   /// The block of the latest certified state that a read has returned. Later certified reads ask
@@ -128,19 +128,19 @@ public struct ClientEngine: Sendable {
     signer: Signer, timeOfDay: Timestamp, scheme: SignatureScheme = .ed25519,
     settings: ClientSettings = ClientSettings()
   ) {
-    let session = ClientSession(
+    let quorumClient = QuorumClient(
       genesis: genesis, from: checkpoint, signer: signer, timeOfDay: timeOfDay,
       firstNumber: timeOfDay.rawValue, scheme: scheme, options: settings)
-    self.init(of: application, session)
+    self.init(of: application, quorumClient)
   }
 
-  package init(of application: ApplicationSettings, _ session: ClientSession) {
-    self.session = session
+  package init(of application: ApplicationSettings, _ quorumClient: QuorumClient) {
+    self.quorumClient = quorumClient
     sharesRequests = application.sharesRequests
   }
 
   /// The members of the latest known epoch.
-  public var members: Membership { session.members }
+  public var members: Membership { quorumClient.members }
 
   /// The number of calls in progress.
   public var unfinished: Int { calls.count }
@@ -153,8 +153,8 @@ public struct ClientEngine: Sendable {
 
   /// The time since which the present request, or all reads, have had no result. Nil if none waits.
   package var waitingSince: Micros? {
-    if case .idle = session.phase { return firstUnansweredQuery }
-    return min(session.pacing.sentAt, firstUnansweredQuery ?? session.pacing.sentAt)
+    if case .idle = quorumClient.phase { return firstUnansweredQuery }
+    return min(quorumClient.pacing.sentAt, firstUnansweredQuery ?? quorumClient.pacing.sentAt)
   }
 
   package var bytesInFlight: Int { requests.bytesInFlight }
@@ -172,7 +172,7 @@ public struct ClientEngine: Sendable {
     consider(deliveries.retry)
     if requests.count > 0, !isHeldBack { consider(requests.pause?.until) }
     if rows.count > 0 { consider(rows.pause?.until) }
-    consider(session.timerDue)
+    consider(quorumClient.timerDue)
     return first
   }
 
@@ -198,7 +198,7 @@ public struct ClientEngine: Sendable {
       }
       feed(.reply(reply, authenticatedKey: key))
     case .answer(let answer): feed(.answer(answer))
-    case .disconnected: session.bringResendForward(at: now.uptime)
+    case .disconnected: quorumClient.bringResendForward(at: now.uptime)
     case .timer: fireTimers()
     }
   }
@@ -212,23 +212,23 @@ public struct ClientEngine: Sendable {
   /// Records when another client on the same connections last heard from a quorum, or asked whether
   /// the members have changed. This client then needn't ask as well.
   mutating func recordOthersCheckOfMembers(at time: Micros?) {
-    session.othersCheckedMembersAt = time
+    quorumClient.othersCheckedMembersAt = time
   }
 
   /// Records the latest block that the members have confirmed to another client on the same
   /// connections. This client then needs no probe after a rest. A new client still probes, because it
   /// must learn its key's last number.
   mutating func recordOthersProgress(_ sequence: SequenceNumber, confirmedAt time: Micros) {
-    guard let own = session.confirmedAt, time > own else { return }
-    session.executed.raise(to: sequence)
-    session.confirmedAt = time
+    guard let own = quorumClient.confirmedAt, time > own else { return }
+    quorumClient.executed.raise(to: sequence)
+    quorumClient.confirmedAt = time
   }
 
   /// Adopts the epoch changes that another client with the same settings has already verified.
   package mutating func catchUp(with other: LightClient, at moment: Moment) {
     now.uptime = max(now.uptime, moment.uptime)
-    var effects: [ClientSession.Effect] = []
-    session.catchUp(with: other, at: now.uptime, into: &effects)
+    var effects: [QuorumClient.Effect] = []
+    quorumClient.catchUp(with: other, at: now.uptime, into: &effects)
     guard !effects.isEmpty else { return }
     perform(effects)
     sendBatchedCalls()
@@ -241,7 +241,7 @@ public struct ClientEngine: Sendable {
       if requests.sentTags.contains(tag) { calls[tag]?.isLate = true } else { cancel(tag) }
     }
     retryOrCancelRefusedRequest()
-    if let due = session.timerDue, due <= now.uptime { feed(.timer) }
+    if let due = quorumClient.timerDue, due <= now.uptime { feed(.timer) }
   }
 
   /// Sends the present request again to the members that refused it as busy, once the back-off has
@@ -290,11 +290,11 @@ public struct ClientEngine: Sendable {
   private mutating func cancel(_ tag: UInt64) {
     guard let open = calls[tag] else { return }
     var mayRun = requests.cancel(tag)
-    // While the session waits for the replies to its probe, the request isn't signed yet. If all
+    // While the quorum client waits for the replies to its probe, the request isn't signed yet. If all
     // its calls have ended by then, it never will be, so this call certainly won't run.
-    if case .probing = session.phase, requests.isAbandoned { mayRun = false }
+    if case .probing = quorumClient.phase, requests.isAbandoned { mayRun = false }
     _ = rows.cancel(tag)
-    let unknown: ClientError = session.isCongested ? .busy : .unknown
+    let unknown: ClientError = quorumClient.isCongested ? .busy : .unknown
     endCall(
       tag, .failure(open.call.isRead ? .unanswered(nil) : mayRun ? unknown : .notSent(.abandoned)))
     if let query = open.query { feed(.abandon(tag: query)) }
@@ -317,11 +317,11 @@ public struct ClientEngine: Sendable {
     if let operations = rows.nextRequest(byteLimit: 32 << 10, at: now.uptime) {
       feed(.read(tag: Self.rowsTag, question: Reading.question(for: operations), .fast()))
     }
-    let limit = sharesRequests ? Int(session.parameters.requestByteLimit) : 0
+    let limit = sharesRequests ? Int(quorumClient.parameters.requestByteLimit) : 0
     while !isHeldBack, let operations = requests.nextRequest(byteLimit: limit, at: now.uptime) {
       // Another client may have used this key since the last request. Clients number their requests
       // from the time of day on, so skip ahead to that time.
-      session.skipNumbersIfIdle(below: now.timeOfDay.rawValue)
+      quorumClient.skipNumbersIfIdle(below: now.timeOfDay.rawValue)
       let needsReceipt = requests.sentTags.first.flatMap { calls[$0] }?.call.needsReceipt == true
       feed(.submit(tag: Self.requestTag, operations: operations, withReceipt: needsReceipt))
     }
@@ -335,7 +335,7 @@ public struct ClientEngine: Sendable {
     switch (strategy.attempt, open.call.kind, open.call.reading) {
     case (.sharedFast, .row(let key), _): rows.add([Request.separateCalls + key], tag: tag)
     case (.inRequest, .row(let key), _):
-      requests.add([Request.operation(reading: key, in: session.light.epoch)], tag: tag)
+      requests.add([Request.operation(reading: key, in: quorumClient.light.epoch)], tag: tag)
     case (.barrier, _, _): requests.add([ReadStrategy.barrier], tag: tag)
     case (.fast, .governance, _): startRead(Governance.question, .fast(.sameAnswer), for: tag)
     case (.fast, _, let reading?): startRead(reading.question, .fast(), for: tag)
@@ -362,8 +362,7 @@ public struct ClientEngine: Sendable {
       for: tag)
   }
 
-  private mutating func startRead(_ question: [UInt8], _ mode: ClientSession.Read, for tag: UInt64)
-  {
+  private mutating func startRead(_ question: [UInt8], _ mode: QuorumClient.Read, for tag: UInt64) {
     lastQuery += 1
     queries[lastQuery] = tag
     calls[tag]?.query = lastQuery
@@ -387,16 +386,16 @@ public struct ClientEngine: Sendable {
     }
   }
 
-  // MARK: The session
+  // MARK: The quorum client
 
-  private mutating func feed(_ input: ClientSession.Input) {
+  private mutating func feed(_ input: QuorumClient.Input) {
     if case .read = input { firstUnansweredQuery = firstUnansweredQuery ?? now.uptime }
-    var effects: [ClientSession.Effect] = []
-    session.handle(input, at: now.uptime, into: &effects)
+    var effects: [QuorumClient.Effect] = []
+    quorumClient.handle(input, at: now.uptime, into: &effects)
     perform(effects)
   }
 
-  private mutating func perform(_ effects: [ClientSession.Effect]) {
+  private mutating func perform(_ effects: [QuorumClient.Effect]) {
     for effect in effects {
       switch effect {
       case .broadcast(let request):
@@ -419,20 +418,20 @@ public struct ClientEngine: Sendable {
 
   /// Gives each call its part of a reply or an answer.
   private mutating func distributeResults(
-    _ sessionTag: UInt64, with result: ClientSession.Completion
+    _ innerTag: UInt64, with result: QuorumClient.Completion
   ) {
     let bytes = try? result.get().bytes
     if bytes != nil { firstUnansweredQuery = nil }
     var parts: [(tag: UInt64, results: ArraySlice<CallResult>)] = []
-    if sessionTag == Self.requestTag {
+    if innerTag == Self.requestTag {
       deliveries = Deliveries()
-      // The session has learned of a lower request size limit since these calls were packed
+      // The quorum client has learned of a lower request size limit since these calls were packed
       // together. Nothing was sent, so queue the calls again for smaller requests.
       if case .failure(.notSent(.tooLarge)) = result, requests.requeueIfShared() { return }
       parts = requests.finish(reply: bytes, at: now.uptime)
-    } else if sessionTag == Self.rowsTag {
+    } else if innerTag == Self.rowsTag {
       parts = rows.finish(reply: bytes, at: now.uptime)
-    } else if let tag = queries.removeValue(forKey: sessionTag) {
+    } else if let tag = queries.removeValue(forKey: innerTag) {
       parts = [(tag, ((try? CallResult.all(in: bytes ?? [])) ?? [])[...])]
     }
     for (tag, part) in parts {
@@ -442,12 +441,12 @@ public struct ClientEngine: Sendable {
         // The replicas handle governance reads and approvals without the application, and answer
         // with plain CBOR instead of an encoded `CallResult`.
         case .governance, .approval: [.success(bytes ?? [])]
-        case .row where sessionTag > Self.rowsTag: part.map(\.firstRow)
+        case .row where innerTag > Self.rowsTag: part.map(\.firstRow)
         default: Array(part)
         }
       let outcome = result.map {
         CallOutcome(
-          results, in: $0.block, isOrdered: sessionTag == Self.requestTag, receipt: $0.receipt,
+          results, in: $0.block, isOrdered: innerTag == Self.requestTag, receipt: $0.receipt,
           proof: $0.proof)
       }
       endOrRetry(open, tag, with: outcome)

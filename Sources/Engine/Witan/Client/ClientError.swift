@@ -82,9 +82,9 @@ extension ClientError {
     case tooLarge
     /// The call was cancelled, or timed out, before it was sent.
     case abandoned
-    /// The session has used all request numbers.
+    /// The client has used all request numbers.
     case exhausted
-    /// The session last confirmed the network's members longer ago than the trusting period, and so
+    /// The client last confirmed the network's members longer ago than the trusting period, and so
     /// no longer trusts them.
     case expired
     /// The nodes at the members' addresses have another genesis.
@@ -99,7 +99,7 @@ extension ClientError {
       case .tooLarge: "it exceeds the network's limits; split it"
       case .abandoned: "it was cancelled, or its time ran out"
       case .expired:
-        "the latest trusted state is older than the trusting period; start another session"
+        "the latest trusted state is older than the trusting period; start another client"
           + " from a recent checkpoint of a trusted source"
       case .otherNetwork:
         "the nodes belong to a network with another genesis, as after a recovery; get their present"

@@ -46,7 +46,7 @@ package struct ReplyTally: Sendable {
     {
       // This member has already reported that the request ran, so the refusal is an older message
       // that arrived late: ignore it. The exception is "stale", which a member does answer after
-      // the execution if another session has used the key since.
+      // the execution if another client has used the key since.
       return nil
     }
     latest[seat.index] = reply

@@ -64,11 +64,11 @@ package struct Clients: RandomAccessCollection, Sendable {
   private func engine(
     _ signer: Signer, from checkpoint: TrustedCheckpoint?, firstNumber: UInt64, at now: Micros
   ) -> ClientEngine {
-    let session = ClientSession(
+    let quorumClient = QuorumClient(
       genesis: genesis, from: checkpoint, signer: signer, timeOfDay: Timestamp(firstTime + now),
       firstNumber: firstNumber,
       scheme: scheme)
-    return ClientEngine(of: application, session)
+    return ClientEngine(of: application, quorumClient)
   }
 
   /// Replaces all engines by new ones with the same keys, as after a crash. At every other restart,
@@ -288,7 +288,7 @@ package struct Clients: RandomAccessCollection, Sendable {
   /// each from the same replies. The checkers then test that no false receipt verifies.
   private mutating func forgeReceipts(with reply: Reply, of client: Int, on fabric: inout Fabric) {
     guard case .behaviour(var hostile) = all[client].activity else { return }
-    let receipts = hostile.receipts(with: reply, lineage: all[0].engine.session.light.lineage)
+    let receipts = hostile.receipts(with: reply, lineage: all[0].engine.quorumClient.light.lineage)
     all[client].activity = .behaviour(hostile)
     for receipt in receipts {
       fabric.emit(.clients, fabric.names.count + client, .presented(receipt, isForged: true))

@@ -175,10 +175,10 @@ struct CertifiedReadTests {
   @Test("A client reports a replica with a false proof and asks another one")
   func nextReplica() throws {
     var cluster = try cluster()
-    var session = ClientSession(
+    var quorumClient = QuorumClient(
       genesis: cluster.genesis, signer: cluster.client(), timeOfDay: 0, scheme: cluster.scheme)
-    var effects: [ClientSession.Effect] = []
-    session.handle(
+    var effects: [QuorumClient.Effect] = []
+    quorumClient.handle(
       .read(tag: 1, question: storeQuestion(1), .certified(since: 8)), at: 1, into: &effects)
     guard case .ask(let query, let replica)? = effects.first else {
       Issue.record("no replica was asked")
@@ -190,12 +190,12 @@ struct CertifiedReadTests {
       to: query, .result(storeAnswer(1, [2])), at: 8, by: replica,
       certification: proof)
     effects = []
-    session.handle(.answer(wrong), at: 2, into: &effects)
+    quorumClient.handle(.answer(wrong), at: 2, into: &effects)
     let reported = effects.contains { if case .report(replica, _) = $0 { true } else { false } }
     #expect(reported)
     let right = try ask(&cluster, query)
     effects = []
-    session.handle(.answer(right), at: 3, into: &effects)
+    quorumClient.handle(.answer(right), at: 3, into: &effects)
     guard case .finished(1, .success(let result))? = effects.last else {
       Issue.record("\(effects)")
       return

@@ -2,18 +2,18 @@ import WitanCrypto
 
 @testable import Witan
 
-/// A client's session without replicas: a test sends it replies and reads its effects.
+/// A quorum client without replicas: a test sends it replies and reads its effects.
 struct ClientHarness {
   let network: Network
-  var session: ClientSession
+  var quorumClient: QuorumClient
   var now: Micros = 0
-  private(set) var effects: [ClientSession.Effect] = []
+  private(set) var effects: [QuorumClient.Effect] = []
 
   init(
     _ network: Network, options: ClientSettings = .init()
   ) {
     self.network = network
-    session = ClientSession(
+    quorumClient = QuorumClient(
       genesis: network.genesis, signer: network.client(), timeOfDay: 0, scheme: network.scheme,
       options: options)
   }
@@ -34,11 +34,11 @@ struct ClientHarness {
   }
 
   /// Handles inputs and keeps all their effects.
-  mutating func handle(_ inputs: ClientSession.Input...) { handle(inputs) }
+  mutating func handle(_ inputs: QuorumClient.Input...) { handle(inputs) }
 
-  mutating func handle(_ inputs: [ClientSession.Input]) {
+  mutating func handle(_ inputs: [QuorumClient.Input]) {
     effects.removeAll()
-    for input in inputs { session.handle(input, at: now, into: &effects) }
+    for input in inputs { quorumClient.handle(input, at: now, into: &effects) }
   }
 
   /// Delivers replies by these members to a request.
@@ -69,7 +69,7 @@ struct ClientHarness {
       })
   }
 
-  /// Has the session learn which sequence the network has executed, by its first request.
+  /// Has the client learn which sequence the network has executed, by its first request.
   mutating func synchronize(at sequence: SequenceNumber) {
     handle(.submit(tag: 0, operations: [[0]]))
     receive(.refused(.expired), to: request, at: sequence, from: network.ids)
@@ -95,8 +95,8 @@ struct ClientHarness {
   }
 
   /// The tags that the latest inputs finished, without receipts and proofs.
-  var finished: [UInt64: ClientSession.Completion] {
-    var finished: [UInt64: ClientSession.Completion] = [:]
+  var finished: [UInt64: QuorumClient.Completion] {
+    var finished: [UInt64: QuorumClient.Completion] = [:]
     for case .finished(let tag, let completion) in effects {
       finished[tag] = completion.flatMap { .result($0.bytes, at: $0.block) }
     }
@@ -104,7 +104,7 @@ struct ClientHarness {
   }
 
   /// The time until the request is repeated, or else until a read times out.
-  var wait: Micros? { (session.repeatsAt ?? session.timerDue).map { $0 - now } }
+  var wait: Micros? { (quorumClient.repeatsAt ?? quorumClient.timerDue).map { $0 - now } }
 
   /// Lets that time pass.
   mutating func fire() {
@@ -121,8 +121,8 @@ struct ClientHarness {
   }
 }
 
-extension ClientSession.Completion {
+extension QuorumClient.Completion {
   static func result(_ bytes: [UInt8], at block: SequenceNumber) -> Self {
-    .success(ClientSession.Success(bytes: bytes, block: block))
+    .success(QuorumClient.Success(bytes: bytes, block: block))
   }
 }

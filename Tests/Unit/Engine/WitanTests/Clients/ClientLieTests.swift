@@ -44,7 +44,7 @@ struct ClientLieTests {
     property { draw in
       var client = try ClientHarness()
       let network = client.network
-      let read = try draw("read", .elements(of: [ClientSession.Read.fast(), .attested(since: 5)]))
+      let read = try draw("read", .elements(of: [QuorumClient.Read.fast(), .attested(since: 5)]))
       client.handle(.read(tag: 1, question: [1], read))
       let query = try #require(client.query?.query)
       let answers = network.ids.map { network.answer(to: query, .result([7]), at: 64, by: $0) }

@@ -14,7 +14,7 @@ struct ClientReadTests {
     #expect(client.finished.isEmpty)
     client.receive(.result([7]), to: query, at: 9, from: [2])
     #expect(client.finished[1] == .result([7], at: 9))
-    #expect(client.session.unfinished == 0)
+    #expect(client.quorumClient.unfinished == 0)
   }
 
   @Test(
@@ -73,7 +73,7 @@ struct ClientReadTests {
     #expect(client.finished[1] == .failure(.forbidden))
   }
 
-  @Test("A fast read refuses a state before one that the session has seen", arguments: [0, 10, 11])
+  @Test("A fast read refuses a state before one that the client has seen", arguments: [0, 10, 11])
   func olderState(sequence: UInt64) throws {
     var client = try ClientHarness()
     client.synchronize(at: 10)
@@ -125,7 +125,7 @@ struct ClientReadTests {
 
   @Test("Equal answers from different states count only if the read allows it")
   func comingBack() throws {
-    for agreement in [ClientSession.Agreement.sameState, .sameAnswer] {
+    for agreement in [QuorumClient.Agreement.sameState, .sameAnswer] {
       var client = try ClientHarness()
       client.handle(.read(tag: 1, question: [5], .fast(agreement)))
       let query = client.query?.query
@@ -234,14 +234,14 @@ struct ClientReadTests {
     client.receive(
       .result(row.answer), to: query, at: 300, from: [replica], lineage: [lineage[0]],
       certification: .init(certificate: certificate, proof: row.proof), epoch: 2)
-    #expect(client.session.light.epoch == 1)
+    #expect(client.quorumClient.light.epoch == 1)
     let again = try #require(client.query)
     #expect(again.to == replica && again.query.knownEpoch == 1)
     client.receive(
       .result(row.answer), to: again.query, at: 300, from: [replica], lineage: [lineage[1]],
       certification: .init(certificate: certificate, proof: row.proof), epoch: 2)
     #expect(client.finished[1] == .result(row.answer, at: 300))
-    #expect(client.session.light.epoch == 2)
+    #expect(client.quorumClient.light.epoch == 2)
   }
 
   @Test("The number of unfinished reads is limited")

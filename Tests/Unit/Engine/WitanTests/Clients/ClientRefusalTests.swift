@@ -59,7 +59,7 @@ struct ClientRefusalTests {
     #expect(congestions() == 1)
     client.receive(.result([7]), to: request, at: 105, from: [0, 1, 2])
     #expect(client.finished[1] == .result([7], at: 105))
-    #expect(!client.session.isCongested)
+    #expect(!client.quorumClient.isCongested)
   }
 
   @Test("Equal results count together, whichever other replies were signed with them")
@@ -67,7 +67,7 @@ struct ClientRefusalTests {
     var client = try ClientHarness.submitting(after: 100)
     let (request, network) = (try #require(client.request), client.network)
     client.receive(.result([7]), to: request, at: 105, from: [0, 1])
-    let bodies = [request, try #require(client.session.probe)].map {
+    let bodies = [request, try #require(client.quorumClient.probe)].map {
       ReplyBody(to: $0, outcome: .result([7]))
     }
     let batch = Reply.signed(

@@ -19,7 +19,7 @@ struct ClientRequestTests {
     #expect(request.expiry.rawValue == 1_000 + Parameters().sessionHorizon - 128)
   }
 
-  @Test("An idle session asks for the sequence again")
+  @Test("An idle client asks for the sequence again")
   func soundsAgain() throws {
     var client = try ClientHarness.submitting(after: 10)
     #expect(client.request?.number == 2)
@@ -237,8 +237,8 @@ struct ClientRequestTests {
     let change = try network.renewal(in: 1, at: 128)
     client.receive(
       .refused(.unprovable), to: query, at: 128, from: [0], lineage: [change], epoch: 1)
-    #expect(client.session.light.epoch == 1)
-    #expect(client.session.members.digest == change.members.digest)
+    #expect(client.quorumClient.light.epoch == 1)
+    #expect(client.quorumClient.members.digest == change.members.digest)
     #expect(client.request == request, "the new members are asked at once")
     client.receive(.result([7]), to: request, at: 102, from: [2])
     #expect(client.finished.isEmpty, "former members don't count")
@@ -256,11 +256,11 @@ struct ClientRequestTests {
       client.now = client.now + .milliseconds(400)
       client.handle(.timer)
     }
-    try #require(client.session.unfinished == 1)
+    try #require(client.quorumClient.unfinished == 1)
     let change = try client.network.renewal(in: 1, at: 128)
     client.receive(
       .refused(.unprovable), to: query, at: 128, from: [0], lineage: [change], epoch: 1)
-    #expect(client.session.light.epoch == 1 && client.request == request)
+    #expect(client.quorumClient.light.epoch == 1 && client.request == request)
   }
 
   @Test("A forged lineage is reported and has no effect")
@@ -276,16 +276,16 @@ struct ClientRequestTests {
         network.summary(at: 128, epoch: 1, members: try network.members(of: 1)), by: [3]),
       members: try network.members(of: 1))
     client.receive(.refused(.unprovable), to: query, at: 128, from: [3], lineage: [forged])
-    #expect(client.session.light.epoch == 0)
+    #expect(client.quorumClient.light.epoch == 0)
     #expect(client.reports == [3])
     #expect(client.query?.to != 3, "another is asked")
   }
 
-  @Test("A later session with the same key doesn't repeat the numbers of queries")
+  @Test("A later client with the same key doesn't repeat the numbers of queries")
   func queryNumbers() throws {
     let network = try Network(4)
     var client = ClientHarness(network)
-    client.session = ClientSession(
+    client.quorumClient = QuorumClient(
       genesis: network.genesis, signer: network.client(), timeOfDay: 0, firstNumber: 1_000,
       scheme: network.scheme)
     client.handle(.read(tag: 1, question: [1], .fast()))
@@ -296,7 +296,7 @@ struct ClientRequestTests {
   func exhausted() throws {
     let network = try Network(4)
     var client = ClientHarness(network)
-    client.session = ClientSession(
+    client.quorumClient = QuorumClient(
       genesis: network.genesis, signer: network.client(), timeOfDay: 0, firstNumber: .max - 1,
       scheme: network.scheme)
     client.handle(.submit(tag: 1, operations: [[1]]))
@@ -336,7 +336,7 @@ struct ClientRequestTests {
   @Test("Replies to an earlier probe don't count", arguments: [false, true])
   func earlierProbe(isEarlier: Bool) throws {
     var client = try ClientHarness.submitting(after: 10)
-    let earlier = client.session.probe
+    let earlier = client.quorumClient.probe
     client.receive(.result([9]), to: client.request, at: 12, from: client.network.ids)
     client.now = .seconds(61)
     client.handle(.submit(tag: 2, operations: [[1]]))

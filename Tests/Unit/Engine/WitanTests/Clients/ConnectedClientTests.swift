@@ -311,7 +311,7 @@ struct ConnectedClientTests {
       try client.handle(.call(put(1, UInt8(tag)), tag: tag))
       try client.wait(for: tag)
     }
-    #expect(client.engine.session.light.epoch > 0)
+    #expect(client.engine.quorumClient.light.epoch > 0)
     #expect(client.engine.members.quorum.total == 8)
     try client.run(for: .seconds(1))
     #expect(counts(client) == [9])

@@ -44,7 +44,7 @@ struct ReceiptTests {
     return nil
   }
 
-  @Test("A session's receipt has the equal replies, and no others")
+  @Test("A client's receipt has the equal replies, and no others")
   func assembled() throws {
     var client = try ClientHarness.submitting(after: 1)
     let request = client.request
@@ -56,7 +56,7 @@ struct ReceiptTests {
     #expect(try fault(receipt) == nil)
   }
 
-  @Test("A session ignores replies to another request with its number")
+  @Test("A client ignores replies to another request with its number")
   func otherDigest() throws {
     var client = try ClientHarness.submitting(after: 1)
     let own = try #require(client.request)

@@ -14,7 +14,7 @@ struct SendWindowTests {
     network = try Network()
     var client = ClientHarness(network)
     client.synchronize(at: 10)
-    idle = ClientEngine(of: KeyValueStore.settings, client.session)
+    idle = ClientEngine(of: KeyValueStore.settings, client.quorumClient)
   }
 
   private var isFull: Bool {

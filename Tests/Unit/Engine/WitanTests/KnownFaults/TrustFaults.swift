@@ -46,21 +46,21 @@ struct TrustFaults {
     try eternal.verify(fixed.certificate(fixed.summary(at: 32)))
   }
 
-  @Test("F67: a late session trusts what another client of its process has followed")
+  @Test("F67: a late client trusts what another client of its process has followed")
   func f67CatchingUp() throws {
     let late = Micros(LightClient.trustingPeriod) + Self.day
     var other = client(at: Self.day)
     try other.follow([network.renewal(in: 1, at: 64)])
     other.confirm(at: Timestamp(late))
-    var session = ClientSession(
+    var quorumClient = QuorumClient(
       genesis: network.genesis, signer: network.client(), timeOfDay: Timestamp(late),
       scheme: network.scheme)
-    #expect(session.light.isExpired)
-    var effects: [ClientSession.Effect] = []
-    session.catchUp(with: other, at: 0, into: &effects)
-    session.catchUp(with: client(at: late), at: 0, into: &effects)
-    session.light.timeOfDay = Timestamp(late)
-    #expect(session.light.epoch == 1 && !session.light.isExpired && effects.count == 1)
+    #expect(quorumClient.light.isExpired)
+    var effects: [QuorumClient.Effect] = []
+    quorumClient.catchUp(with: other, at: 0, into: &effects)
+    quorumClient.catchUp(with: client(at: late), at: 0, into: &effects)
+    quorumClient.light.timeOfDay = Timestamp(late)
+    #expect(quorumClient.light.epoch == 1 && !quorumClient.light.isExpired && effects.count == 1)
   }
 
   // Red if a trusted checkpoint's members aren't used.
@@ -83,8 +83,8 @@ struct TrustFaults {
     #expect(client.epoch == 2)
   }
 
-  @Test(arguments: [ClientSession.Read.fast(), .attested(since: 0)], [2, 3])
-  func `the answers of a quorum renew a session's trust`(read: ClientSession.Read, count: Int) {
+  @Test(arguments: [QuorumClient.Read.fast(), .attested(since: 0)], [2, 3])
+  func `the answers of a quorum renew a client's trust`(read: QuorumClient.Read, count: Int) {
     var client = ClientHarness(network)
     for tag in UInt64(1)...3 {
       client.handle(.read(tag: tag, question: [1], read))
@@ -95,8 +95,8 @@ struct TrustFaults {
     }
   }
 
-  // Red if a session trusts the members that it knew before.
-  @Test("F67: a session without news for the trusting period ends its requests")
+  // Red if a client trusts the members that it knew before.
+  @Test("F67: a client without news for the trusting period ends its requests")
   func f67Sessions() throws {
     for days in [UInt64(13), 15] {
       var client = ClientHarness(network)
@@ -110,8 +110,8 @@ struct TrustFaults {
       client.handle(.read(tag: 8, question: [1], .fast()))
       #expect(client.finished[8] == (days < 14 ? nil : .failure(.notSent(.expired))))
       #expect((client.finished[7] == nil) == (days < 14))
-      #expect((client.session.timerDue != nil) == (days < 14))
-      #expect(client.session.unfinished == (days < 14 ? 2 : 0))
+      #expect((client.quorumClient.timerDue != nil) == (days < 14))
+      #expect(client.quorumClient.unfinished == (days < 14 ? 2 : 0))
     }
   }
 

@@ -141,7 +141,7 @@ struct SlowMembers: AdaptivePart {
   }
 
   var abnormality: String? {
-    let slow = client.session.slowMembers
+    let slow = client.quorumClient.slowMembers
     return slow.isEmpty ? nil : "\(slow.sorted()) count as slow"
   }
 }

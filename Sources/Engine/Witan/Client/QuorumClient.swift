@@ -3,7 +3,7 @@
 /// as one request) executed exactly once, and reads the state. It trusts no single replica, and no
 /// single replica can stop it from making progress.
 ///
-/// The session has one request at a time, and the engine keeps further calls until it has ended.
+/// The client has one request at a time, and the engine keeps further calls until it has ended.
 /// The effect of each input:
 ///
 /// ```
@@ -19,7 +19,7 @@
 /// timer           ignored          probes again               sends again, less and less often
 /// ```
 ///
-/// A *probe* is a request that is never valid. The members' refusals tell the session the network's
+/// A *probe* is a request that is never valid. The members' refusals tell the client the network's
 /// latest sequence, and the last request number of this key. Reads don't depend on the phases in
 /// the table.
 ///
@@ -27,7 +27,7 @@
 /// blocks for which replicas remember a client's last request. It is sent to all members, so that
 /// each of them checks whether the leader proposes it (F49). If it expires without being executed,
 /// it is signed again *with the same number*. At most one request with a number is executed:
-/// replicas remember the number for a horizon after it ran, and the session signs again only if a
+/// replicas remember the number for a horizon after it ran, and the client signs again only if a
 /// correct replica confirms, within a horizon of the first signature, that it has executed blocks
 /// beyond the expiry and the number hadn't run by then.
 ///
@@ -36,7 +36,7 @@
 /// answers a fast read contains one of them. With f + 1 replies, only one correct replica might
 /// know of the write, and a read could miss it (Berger, Reiser & Bessani, *Making Reads in BFT
 /// State Machine Replication Fast, Linearizable, and Live*, 2021).
-package struct ClientSession: Sendable {
+package struct QuorumClient: Sendable {
   struct Bundle: Sendable {
     let tag: UInt64
     let operations: [[UInt8]]
@@ -54,12 +54,12 @@ package struct ClientSession: Sendable {
   package var parameters: Parameters { light.verifier.parameters }
   let options: ClientSettings
 
-  /// The members by epoch, and the latest certified state that the session has seen.
+  /// The members by epoch, and the latest certified state that the client has seen.
   package internal(set) var light: LightClient
   /// The members of the latest known epoch.
   package private(set) var members: Membership
   var now: Micros = 0
-  /// The time of day at the session's first input. `origin` is the monotonic time of that input,
+  /// The time of day at the client's first input. `origin` is the monotonic time of that input,
   /// and the two together give the present time of day.
   private let startedAt: Timestamp
   private(set) var origin: Micros?
@@ -93,21 +93,21 @@ package struct ClientSession: Sendable {
   /// The members that recently answered a certified read late, or not at all.
   var slowMembers: Set<ReplicaID> = []
   var followsAgainAt: Micros = 0
-  /// The time at which this session last asked for later epochs because no quorum had answered.
+  /// The time at which this client last asked for later epochs because no quorum had answered.
   var askedForEpochsAt: Micros?
-  /// The time at which another session on the same connections last heard a quorum or asked for
-  /// later epochs. Nil if there is no such session, or this session's own check is the latest.
+  /// The time at which another client on the same connections last heard a quorum or asked for
+  /// later epochs. Nil if there is no such client, or this client's own check is the latest.
   var othersCheckedMembersAt: Micros?
 
-  /// Starts a session for this signer's key.
+  /// Starts a client for this signer's key.
   ///
-  /// The session numbers its requests from `firstNumber` on, or after the key's last executed
+  /// The client numbers its requests from `firstNumber` on, or after the key's last executed
   /// number if that is higher. Queries are also numbered from `firstNumber` on, and their numbers
-  /// must differ from those of earlier sessions. The time of day in microseconds is a suitable
-  /// value for both purposes. Two simultaneous sessions with one key make each other's requests
+  /// must differ from those of earlier clients. The time of day in microseconds is a suitable
+  /// value for both purposes. Two simultaneous clients with one key make each other's requests
   /// fail as superseded.
   ///
-  /// A session that starts later than the trusting period after the genesis needs a recent
+  /// A client that starts later than the trusting period after the genesis needs a recent
   /// checkpoint: see ``LightClient``.
   package init(
     genesis: Genesis, from checkpoint: TrustedCheckpoint? = nil, signer: Signer,
@@ -125,7 +125,7 @@ package struct ClientSession: Sendable {
     pacing = ClientPacing(options)
     number = max(1, firstNumber)
     // Start the query numbers at `firstNumber` too. If a query repeated the number of an earlier
-    // session with this key, an old answer could be replayed for it.
+    // client with this key, an old answer could be replayed for it.
     queryNumber = number - 1
     executed = ReportedProgress(peers: members.count)
   }
@@ -135,7 +135,7 @@ package struct ClientSession: Sendable {
     if case .idle = phase { reads.count } else { reads.count + 1 }
   }
 
-  /// Skips the numbers that another session with this key may have used in the meantime.
+  /// Skips the numbers that another client with this key may have used in the meantime.
   package mutating func skipNumbersIfIdle(below next: UInt64) {
     if case .idle = phase { number = max(number, next) }
   }
@@ -208,11 +208,11 @@ package struct ClientSession: Sendable {
 
   // MARK: Epochs
 
-  /// The time at which this session last heard a quorum, or asked whether the members have changed.
+  /// The time at which this client last heard a quorum, or asked whether the members have changed.
   var membersCheckedAt: Micros { max(confirmedAt ?? 0, askedForEpochsAt ?? 0) }
 
   /// Renews the trusting period after a quorum has answered: the answers show that these members
-  /// were still in office at `askedAt`, when the session asked them.
+  /// were still in office at `askedAt`, when the client asked them.
   mutating func renewTrustingPeriod(askedAt: Micros) {
     light.confirm(at: light.timeOfDay - Duration(now - askedAt))
   }

@@ -1,5 +1,5 @@
-extension ClientSession {
-  /// An input of a session. Tags are chosen by the caller and identify what it submitted.
+extension QuorumClient {
+  /// An input of a client. Tags are chosen by the caller and identify what it submitted.
   package enum Input: Sendable {
     /// Have a bundle of operations executed, as a unit and at most once. It is refused while
     /// another bundle is in progress.
@@ -24,7 +24,7 @@ extension ClientSession {
     /// don't agree in time, the read ends unanswered.
     case fast(Agreement = .sameState)
     /// One replica's answer with a proof, from a certified state at block `since` or later. That
-    /// state may not be the latest, but is never older than a certified state that the session has
+    /// state may not be the latest, but is never older than a certified state that the client has
     /// seen.
     case certified(since: SequenceNumber)
     /// Equal answers of a quorum, from one certified state at block `since` or later. The read ends
@@ -42,7 +42,7 @@ extension ClientSession {
     case sameAnswer
   }
 
-  /// An instruction from a session to its caller, to be performed in order.
+  /// An instruction from a client to its caller, to be performed in order.
   package enum Effect: Sendable {
     case broadcast(Request)
     case askAll(Query)

@@ -1,4 +1,4 @@
-extension ClientSession {
+extension QuorumClient {
   /// The current request.
   struct Outstanding: Sendable {
     let bundle: Bundle
@@ -194,8 +194,8 @@ extension ClientSession {
     case .forgotten where includesCorrect:
       finish(outstanding.bundle, .failure(.unknown), into: &effects)
     case .refused(.stale) where includesCorrect:
-      // Another session with this key has used this number or a higher one. Make the next request
-      // begin with a probe, to learn which numbers that session has used.
+      // Another client with this key has used this number or a higher one. Make the next request
+      // begin with a probe, to learn which numbers that client has used.
       isNumberChecked = false
       finish(outstanding.bundle, .failure(.superseded), into: &effects)
     case .refused(.declined) where isQuorum:

@@ -1,5 +1,5 @@
 /// Fast, attested and certified reads, and queries for epoch changes.
-extension ClientSession {
+extension QuorumClient {
   /// A member's answer to a fast or attested read.
   enum AnswerContent: Hashable, Sendable {
     /// A result. The sequence is nil if it needn't agree.
@@ -18,16 +18,16 @@ extension ClientSession {
       case fast(Agreement, MemberTally<AnswerContent>)
       case attested(Attestations)
       case certified
-      /// A query that the session sends for itself, to get the lineage (the certified changes of
+      /// A query that the client sends for itself, to get the lineage (the certified changes of
       /// members) that comes with the answer.
       case lineage
     }
 
-    /// The caller's tag for this read, or zero for the session's own query for epoch changes.
+    /// The caller's tag for this read, or zero for the client's own query for epoch changes.
     let tag: UInt64
     var query: Query
     var kind: Kind
-    /// The latest sequence that the session had seen when a fast read began.
+    /// The latest sequence that the client had seen when a fast read began.
     var seen: SequenceNumber = 0
     var deadline: Micros = 0
     var asked: ReplicaID?
@@ -76,7 +76,7 @@ extension ClientSession {
           askedAt: now))
       sendAttestedQuery(for: answers, readAt: reads.count - 1, into: &effects)
     case .certified(let since):
-      // Never accept an older state than the latest certified one that the session has seen, so
+      // Never accept an older state than the latest certified one that the client has seen, so
       // that certified reads don't go back in time.
       let since = max(since, light.latest?.sequence ?? 0)
       reads.append(
@@ -143,7 +143,7 @@ extension ClientSession {
     guard let index = reads.firstIndex(where: { $0.query.digest == answer.body.query }) else {
       // The read has already ended, but its answer may still reveal a change of members, so follow
       // its lineage. If the network has become slower, all answers arrive late like this. The
-      // timeouts adapt only to replies of the present members, so the session must be able to
+      // timeouts adapt only to replies of the present members, so the client must be able to
       // learn those members from a late answer.
       if followLineage(of: answer, into: &effects) { enterLatestEpoch(into: &effects) }
       return
@@ -192,7 +192,7 @@ extension ClientSession {
   /// aren't enough: if A, B and A are written in turn, one answer from after the first write and
   /// one from after the third would count as seeing the third, and the next read could return B.
   ///
-  /// An answer doesn't count if it comes from an older state than one that the session had seen
+  /// An answer doesn't count if it comes from an older state than one that the client had seen
   /// when the read began. New members may give such answers, because they may not have a state yet.
   private mutating func countFastAnswer(
     _ answer: Answer, readAt index: Int, _ agreement: Agreement,
@@ -393,7 +393,7 @@ extension ClientSession {
     switch problem {
     case .refused(let refusal): reads[index].refusal = refusal
     case .tooOld: break
-    // The signer is a former member, and its answer has led the session to the epoch of its
+    // The signer is a former member, and its answer has led the client to the epoch of its
     // successors. That is correct behaviour, so don't report it.
     case .answer(.notMember) where light.epoch > known: break
     default: effects.append(.report(answer.signer, problem))
@@ -420,9 +420,9 @@ extension ClientSession {
   /// silence may mean that the known members have left, or that they ignore the request because a
   /// new epoch has lowered the size limit.
   ///
-  /// The session doesn't ask sooner, because a network under load still answers occasionally, and
-  /// more queries would add to the load. For the same reason, one session asks on behalf of all
-  /// sessions that share its connections.
+  /// The client doesn't ask sooner, because a network under load still answers occasionally, and
+  /// more queries would add to the load. For the same reason, one client asks on behalf of all
+  /// clients that share its connections.
   mutating func sendLineageQueryIfNoQuorum(into effects: inout [Effect]) {
     let checkedAt = max(confirmedAt ?? origin ?? now, othersCheckedMembersAt ?? 0)
     guard now - checkedAt > Self.silenceBeforeFollowing else { return }
