@@ -137,8 +137,12 @@ public final class ApplicationClient<App: ReplicatedApplication>: Sendable {
 
   /// Passes a call to the engine, on the link's thread, and waits for its end.
   package func perform(_ call: ClientCall) async throws -> CallOutcome {
+    var call = call
+    if case .commands(let commands) = call.kind {
+      call.hasClaims = App.hasClaims ? shared.application?.hasClaims(in: commands) : false
+    }
     let tag = driver.nextTag()
-    let result = await withTaskCancellationHandler {
+    let result = await withTaskCancellationHandler { [call] in
       await withUnsafeContinuation { (caller: ClientDriver.Caller) in
         pass(.call(call, tag: tag, timeout: timeout), of: caller)
       }

@@ -22,7 +22,8 @@ final class ClientConnector {
     var client: PublicKey?
     /// Until there is a connection, only the latest frame in each slot of a client is kept.
     var slot: UInt64 = 0
-    /// See `ClientEngine.waitingSince`.
+    var session = 0
+    /// See `ClientEngine.waitingSince(in:)`.
     var waitingSince: Micros?
     /// The party whose turn the frame takes at a node in this process. By default its client.
     var sender: UInt64?
@@ -106,8 +107,10 @@ final class ClientConnector {
   func recordStall() { if let node = choice?.current { choice?.switchAway(from: node) } }
 
   /// Call this if the frame that is being handled has ended a client's wait.
-  func recordProgress(of client: PublicKey) {
-    if let lastForwarder { choice?.recordProgress(of: client, through: lastForwarder) }
+  func recordProgress(of client: PublicKey, session: Int) {
+    if let lastForwarder {
+      choice?.recordProgress(of: client, session: session, through: lastForwarder)
+    }
   }
 
   // MARK: Sending
@@ -135,7 +138,8 @@ final class ClientConnector {
   /// The chosen node, or another one while that is of no use.
   private func node(for outgoing: Outgoing) -> ReplicaID? {
     let chosen = choice?.node(
-      for: outgoing.client, waitingSince: outgoing.waitingSince, at: SystemClock.uptime)
+      for: outgoing.client, session: outgoing.session, waitingSince: outgoing.waitingSince,
+      at: SystemClock.uptime)
     let usable = connected.subtracting(refusing)
     return chosen.map { usable.contains($0) ? $0 : usable.min() ?? $0 }
   }

@@ -68,12 +68,12 @@ final class ClientDriver: @unchecked Sendable {
   }
 
   private func resume() {
-    engine.isHeldBack = false
+    link.window.giveTurn(to: &engine)
     engine.handle(.timer, at: SystemClock.now)
     performActions()
   }
 
-  var waitingSince: Micros? { engine.waitingSince }
+  func waitingSince(in session: Int) -> Micros? { engine.waitingSince(in: session) }
   var hasCalls: Bool { !callers.isEmpty }
 
   private func performActions() {
@@ -83,7 +83,7 @@ final class ClientDriver: @unchecked Sendable {
     let waiting = engine.backlog
     backlog.withLock { $0 = waiting }
     while let action = engine.next() { perform(action) }
-    link.window.recordBytesInFlight(of: key, with: engine)
+    link.window.recordInFlight(of: key, with: engine)
     if callers.count < open { link.share(engine.quorumClient.light) }
     // An early timer finds nothing to do, and is set again.
     guard let due = engine.timerDueMicros, due < timer?.due ?? Micros(.max) else { return }
@@ -97,11 +97,8 @@ final class ClientDriver: @unchecked Sendable {
 
   /// The calls share requests, so none of them can continue without a signature.
   private func endAllCalls(with error: any Error) {
-    // The latest first: otherwise the engine would go on to sign them.
-    for tag in engine.tags.reversed() {
-      callers.removeValue(forKey: tag)?.resume(returning: .failure(error))
-      engine.handle(.cancel(tag: tag), at: SystemClock.now)
-    }
+    for tag in engine.tags { callers.removeValue(forKey: tag)?.resume(returning: .failure(error)) }
+    engine.handle(engine.cancellations, at: SystemClock.now)
     _ = secret.takeError()
     while let action = engine.next() {
       switch action {
@@ -113,7 +110,7 @@ final class ClientDriver: @unchecked Sendable {
 
   /// A command that was signed earlier may have run already, so it stays unknown.
   func endCalls(because objection: ClientError.Objection) {
-    for tag in engine.tags.reversed() { engine.handle(.cancel(tag: tag), at: SystemClock.now) }
+    engine.handle(engine.cancellations, at: SystemClock.now)
     while let action = engine.next() {
       switch action {
       case .finished(let tag, .failure(let failure)) where failure.effect == .willNeverRun:
@@ -146,11 +143,11 @@ final class ClientDriver: @unchecked Sendable {
     let slot: UInt64 =
       switch call {
       case .query(let query): query.number % 64
-      case .request: 64
+      case .request(let request): 64 + UInt64(request.session)
       }
     link.send(
       .init(
         frame: call.encoded, receivers: replicas, client: key, slot: slot,
-        waitingSince: engine.waitingSince))
+        session: call.session, waitingSince: engine.waitingSince(in: call.session)))
   }
 }

@@ -103,22 +103,24 @@ final class ClientLink: @unchecked Sendable {
       guard reply.signer == replica, let driver = drivers[reply.body.client], driver.awaits(reply)
       else { return }
       if takeCredit(of: replica) {
-        pass(.reply(reply, authenticatedKey: authenticatedKey), to: driver)
+        pass(.reply(reply, authenticatedKey: authenticatedKey), in: reply.body.session, to: driver)
       }
     } else if let answer = try? Answer(decoding: frame), answer.signer == replica {
       guard takeCredit(of: replica) else { return }
       if let driver = drivers[answer.body.client] {
-        pass(.answer(answer), to: driver)
+        pass(.answer(answer), in: 0, to: driver)
       } else {
         onLineage(frame)
       }
     }
   }
 
-  private func pass(_ response: ClientEngine.Event, to driver: ClientDriver) {
-    let before = driver.waitingSince
+  private func pass(_ response: ClientEngine.Event, in session: Int, to driver: ClientDriver) {
+    let before = driver.waitingSince(in: session)
     driver.handle(response)
-    if driver.waitingSince != before { connector.recordProgress(of: driver.key) }
+    if driver.waitingSince(in: session) != before {
+      connector.recordProgress(of: driver.key, session: session)
+    }
   }
 
   /// It reveals no client's key, and is refused with the changes of members.

@@ -9,15 +9,18 @@ package final class SharedLink: Sendable {
   let link: ClientLink
   let genesis: Genesis
   let makeEngine: @Sendable (Signer) -> ClientEngine
+  /// The application, if this process has it. It tells which commands have claims.
+  let application: Deployment?
   let keys = Mutex<Set<PublicKey>>([])
   private let isStarted = Atomic(false)
 
   package init(
     of application: ApplicationSettings, genesis: Genesis, from checkpoint: TrustedCheckpoint?,
-    over route: ClientRoute,
+    over route: ClientRoute, deployment: Deployment? = nil,
     settings: ClientSettings = ClientSettings(), log: @escaping LogFunction
   ) throws {
     self.genesis = genesis
+    self.application = deployment
     makeEngine = { signer in
       ClientEngine(
         of: application, genesis: genesis, from: checkpoint, signer: signer,

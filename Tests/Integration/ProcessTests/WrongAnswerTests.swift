@@ -60,7 +60,7 @@ struct WrongAnswerTests {
       let tally = ReplyTally(
         for: set.request, among: quorumClient.members, in: quorumClient.light.epoch)
       let bundle = QuorumClient.Bundle(tag: 1, operations: [], needsReceipt: false)
-      quorumClient.phase = .requesting(.init(bundle: bundle, tally: tally))
+      quorumClient.requests = [.init(bundle: bundle, tally: tally, attempts: .init(sentAt: 0))]
       for reply in replies {
         // The thief of the retired keys can prove them to a connection, too.
         let retired = set.genesis.members.members.first { $0.id == reply.signer }?.key

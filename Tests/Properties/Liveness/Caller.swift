@@ -18,6 +18,10 @@ struct Caller {
   var addresses = 1
   /// Whether its keys are at the address of the caller before it, like other users of one gateway.
   var sharesAddress = false
+  /// Whether it has no keys of its own, but makes that many concurrent calls with the last key of the
+  /// callers before it, like other users of one door.
+  var sharesKey = false
+  var needsReceipt = false
   /// Whether it keeps to the member of `Scenario.through` whatever happens, like a node's own client.
   var staysWithItsMember = false
   var timeout = Duration.minutes(10)
@@ -42,7 +46,7 @@ struct Caller {
       (0..<UInt64(commands)).map { index -> KeyValueStore.Command in
         claimTime.map { .solve(number << 16 | index, taking: $0, budget: budget) }
           ?? .put(key: [1], value: number.encoded)
-      })
+      }, withReceipt: needsReceipt)
   }
 }
 
@@ -64,6 +68,10 @@ extension [Caller] {
     var scenario = scenario
     var lines: [Line] = []
     for (index, caller) in enumerated() {
+      if caller.sharesKey, let clients = lines.last?.clients {
+        lines += repeatElement(Line(caller: index, clients: clients), count: caller.keys)
+        continue
+      }
       let size = caller.keys + (caller.sharesAddress ? scenario.gateways.removeLast() : 0)
       scenario.gateways += repeatElement(size, count: caller.addresses)
       for _ in 0..<caller.keys {

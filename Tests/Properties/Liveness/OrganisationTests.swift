@@ -56,6 +56,33 @@ extension LivenessTests {
     }
   }
 
+  @Test(.cases(3))
+  func `transactions, receipts and claims don't hold up their key's plain commands`() {
+    property { draw in
+      var scenario = Scenario.consortium()
+      scenario.seed = 1 + draw.choice(upTo: 999_999)
+      scenario.links = .streams
+      scenario.gateways = []
+      scenario.through = [1]
+      draw.record("\(scenario)")
+      var transactions = Caller(commands: 3, keys: draw.integer(in: 1...12))
+      var receipts = Caller(keys: 2)
+      receipts.needsReceipt = true
+      // More than a key has sessions for.
+      var claims = Caller(
+        claimTime: .milliseconds(draw.pick([10, 300]) ?? 10), keys: draw.pick([2, 20]) ?? 2)
+      transactions.sharesKey = true
+      receipts.sharesKey = true
+      claims.sharesKey = true
+      var writers = Caller.writer
+      writers.staysWithItsMember = true
+      let calls = try [writers, transactions, receipts, claims].run(in: scenario, for: .seconds(6))
+      #expect(calls.joined().compactMap(\.failure) == [])
+      let times = calls[0].map(\.time).sorted()
+      #expect(times[times.count / 2] <= .milliseconds(1_400))
+    }
+  }
+
   @Test(.cases(4)) func `a client leaves a node that fails it, and doesn't return with each call`()
   {
     property { draw in

@@ -8,6 +8,9 @@ extension ApplicationSettings {
     if sharesRequests != former.sharesRequests {
       return "changes how clients send requests; write `sharesRequests: \(former.sharesRequests)`"
     }
+    if former.keepsCommandOrder, !keepsCommandOrder {
+      return "would let a client's commands overtake each other; write `keepsCommandOrder: true`"
+    }
     if !statesKeptEvents, keptEvents != former.keptEvents {
       return
         "would keep another number of events; add `keptEvents: \(former.keptEvents)` to its settings"

@@ -225,6 +225,9 @@ public struct Deployment: Sendable {
   /// The type of the claims; nil if no revision has any.
   package var obligation: (any Provable.Type)? { revisions.compactMap(\.obligation).first }
 
+  /// Whether a request with these commands would wait for the solver under the latest revision.
+  package func hasClaims(in commands: [[UInt8]]) -> Bool { application.hasClaims(in: commands) }
+
   /// What these requests need from the solver, or nil.
   public func requirement(
     for requests: [Request], under parameters: Parameters

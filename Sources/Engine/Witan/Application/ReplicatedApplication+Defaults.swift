@@ -111,7 +111,18 @@ extension Snapshot {
 }
 
 extension ReplicatedApplication {
-  static var hasClaims: Bool { Obligation.self != Never.self }
+  package static var hasClaims: Bool { Obligation.self != Never.self }
+
+  /// Whether a request with these commands would wait for the solver.
+  func hasClaims(in commands: [[UInt8]]) -> Bool {
+    Self.hasClaims
+      && commands.contains { bytes in
+        guard let command = try? CBOR.decodeStrictly(Command.self, from: bytes) else {
+          return false
+        }
+        return (try? claims(for: command))?.isEmpty != true
+      }
+  }
 
   /// The client of the dummy request with which `ownHooks` calls the hooks. No signature is valid
   /// for this key, so no real request has it.

@@ -193,6 +193,10 @@ public struct ApplicationSettings: Sendable {
   /// command is expensive, or if your application admits and charges whole requests. Clients rely
   /// on the value, so keep it the same in all revisions.
   public let sharesRequests: Bool
+  /// Whether the commands of one client run in the order in which they were submitted, even if they
+  /// are in progress together. Turn this on if commands carry consecutive nonces. A client then has one
+  /// request in flight, so a transaction, a receipt or a claim delays its other commands.
+  public let keepsCommandOrder: Bool
   /// The application's tables and single rows. The engine maintains the indexes of listed tables,
   /// and the application's command-line program reads them by name. List either all tables or none.
   /// The absence of a row can be proved only for a listed table.
@@ -207,7 +211,7 @@ public struct ApplicationSettings: Sendable {
   /// By default, a million events are kept.
   public init(
     name: String, revision: Int = 1, tables: [any AnyTable] = [], dropped: [String] = [],
-    keptEvents: UInt64? = nil, sharesRequests: Bool = true
+    keptEvents: UInt64? = nil, sharesRequests: Bool = true, keepsCommandOrder: Bool = false
   ) {
     self.name = name
     self.revision = revision
@@ -215,6 +219,7 @@ public struct ApplicationSettings: Sendable {
     self.keptEvents = keptEvents ?? 1_000_000
     statesKeptEvents = keptEvents != nil
     self.sharesRequests = sharesRequests
+    self.keepsCommandOrder = keepsCommandOrder
     self.tables = tables.map(\.layout)
     indexedTables = self.tables.filter { !$0.indexes.isEmpty }
   }

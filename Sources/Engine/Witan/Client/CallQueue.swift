@@ -2,14 +2,31 @@
 ///
 /// Calls are executed in the order in which they were added, each at most once.
 struct CallQueue: Sendable {
-  private struct Call: Sendable {
+  struct Call: Sendable {
     let tag: UInt64
     let operations: [[UInt8]]
     /// Whether the call needs a request of its own. That holds, for example, for a transaction of
     /// several operations, for a call that wants a receipt, and for a command with claims.
     var isAlone: Bool
+    /// Whether the call may turn out to wait for the solver.
+    let mayHaveClaims: Bool
     let timeout: Micros?
+
+    init(
+      _ operations: [[UInt8]], tag: UInt64, isAlone: Bool = false, mayHaveClaims: Bool = false,
+      timeout: Micros? = nil
+    ) {
+      self.tag = tag
+      self.operations = operations
+      // The quorum client refuses a whole request if one operation is empty. Such a call is therefore
+      // sent alone, so that it doesn't make other calls fail.
+      self.isAlone = isAlone || operations.count != 1 || operations[0].isEmpty
+      self.mayHaveClaims = mayHaveClaims
+      self.timeout = timeout
+    }
   }
+
+  typealias Ended = (tag: UInt64, results: ArraySlice<CallResult>)
 
   /// The calls that haven't been sent yet, oldest first. Cancelled calls are removed lazily.
   private var waiting: ArraySlice<Call> = []
@@ -31,9 +48,6 @@ struct CallQueue: Sendable {
   /// `awaited` calls are waiting, or at most until the time `until`.
   private(set) var pause: (awaited: Int, until: Micros)?
 
-  /// The size of the present request.
-  private(set) var bytesInFlight = 0
-
   /// `firstLimit` is the maximum number of calls in the first request. The limit then doubles with
   /// each request, as long as replies have room and requests end in time.
   init(firstLimit: Int = Bounds.operations - 1) { limit = firstLimit }
@@ -47,14 +61,39 @@ struct CallQueue: Sendable {
   /// Whether there is a request, but no call waits for it any more.
   var isAbandoned: Bool { !sent.isEmpty && !sent.contains { open.contains($0.tag) } }
 
-  mutating func add(
-    _ operations: [[UInt8]], tag: UInt64, isAlone: Bool = false, timeout: Micros? = nil
-  ) {
-    // The quorum client refuses a whole request if one operation is empty. Such a call is therefore sent
-    // alone, so that it doesn't make other calls fail.
-    let canShare = !isAlone && operations.count == 1 && !operations[0].isEmpty
-    waiting.append(Call(tag: tag, operations: operations, isAlone: !canShare, timeout: timeout))
-    open.insert(tag)
+  var hasWaiting: Bool { !open.isEmpty && waiting.contains { open.contains($0.tag) } }
+
+  /// The time from which `nextRequest` returns a request. Nil if no call is waiting, or the present
+  /// request hasn't ended.
+  var nextRequestDue: Micros? {
+    guard sent.isEmpty, !open.isEmpty else { return nil }
+    return pause.flatMap { open.count < min($0.awaited, limit) ? $0.until : nil } ?? 0
+  }
+
+  /// The call of the present request, if that has only one.
+  var singleSentCall: Call? { sent.count == 1 ? sent[0] : nil }
+
+  mutating func add(_ call: Call) {
+    waiting.append(call)
+    open.insert(call.tag)
+  }
+
+  /// Gives up the present request if it has only one call, and returns that call. The next request
+  /// then needn't wait for it.
+  mutating func takeSingleSentCall() -> Call? {
+    guard let call = singleSentCall else { return nil }
+    open.remove(call.tag)
+    sent = []
+    return call
+  }
+
+  /// Removes and returns the first waiting call, if it needs a request of its own.
+  mutating func takeFirstIfAlone() -> Call? {
+    while let call = waiting.first, call.isAlone {
+      waiting.removeFirst()
+      if open.remove(call.tag) != nil { return call }
+    }
+    return nil
   }
 
   /// Ends a call. Returns whether it is part of the present request, and so may still be executed.
@@ -80,7 +119,6 @@ struct CallQueue: Sendable {
           guard !first.isAlone, !call.isAlone, size <= byteLimit, sent.count < limit else { break }
         }
         sent.append(call)
-        bytesInFlight = size
       }
       waiting.removeFirst()
     }
@@ -93,7 +131,6 @@ struct CallQueue: Sendable {
   mutating func requeueIfShared() -> Bool {
     guard sent.count > 1 else { return false }
     waiting = exchange(&sent, with: [])[...] + waiting
-    bytesInFlight = 0
     return true
   }
 
@@ -101,12 +138,13 @@ struct CallQueue: Sendable {
   /// The results are empty if the request has no valid reply.
   ///
   /// A reply may cover only the first calls of a shared request. The others weren't executed, and
-  /// are queued again. If not even the first call was executed, it gets a request of its own.
-  mutating func finish(reply: [UInt8]?, at now: Micros) -> [(
-    tag: UInt64, results: ArraySlice<CallResult>
-  )] {
+  /// are queued again. The first of those gets a request of its own if it may have claims, or if no
+  /// call at all was executed.
+  ///
+  /// `otherRequests` is the number of the client's other requests in flight. They lengthen this one,
+  /// so the next needn't have fewer calls than they have.
+  mutating func finish(reply: [UInt8]?, beside otherRequests: Int = 0, at now: Micros) -> [Ended] {
     var calls = exchange(&sent, with: [])
-    bytesInFlight = 0
     // Callers often make their next call as soon as they have a result, so wait briefly for them.
     // Otherwise the first would get a request of its own, and the others would have to wait for
     // that request. The pause grows with the request's duration, because a machine that is slow to
@@ -115,8 +153,10 @@ struct CallQueue: Sendable {
     let results = reply.flatMap { try? CallResult.all(in: $0) } ?? []
     var ended = calls.map { (tag: $0.tag, results: results[...]) }
     if calls.count > 1, !results.isEmpty || reply == [] {
-      calls[0].isAlone = results.isEmpty
       ended = zip(calls, results.indices).map { ($0.tag, results[$1...$1]) }
+      if ended.count < calls.count {
+        calls[ended.count].isAlone = ended.isEmpty || calls[ended.count].mayHaveClaims
+      }
     }
     if ended.count < calls.count { waiting = calls[ended.count...] + waiting }
     limit = min(Bounds.operations - 1, 2 * (ended.count < calls.count ? ended.count + 4 : limit))
@@ -130,7 +170,7 @@ struct CallQueue: Sendable {
       // long it takes to execute. If it counted as fast, requests would grow with each timeout.
       let timely =
         reply == nil ? calls.count / 2 : batchSize(after: calls.count, in: now - sentAt)
-      limit = min(limit, max(2, timely))
+      limit = min(limit, max(2, timely, otherRequests))
     }
     return ended.filter { open.remove($0.tag) != nil }
   }

@@ -15,6 +15,8 @@ public struct ClientCall: Hashable, Sendable {
 
   package let kind: Kind
   package var needsReceipt = false
+  /// Whether the commands have claims. Nil if the caller can't tell, because it lacks the application.
+  package var hasClaims: Bool?
 
   package init(_ kind: Kind) { self.kind = kind }
 

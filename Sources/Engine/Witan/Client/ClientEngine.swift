@@ -14,9 +14,10 @@
 // 3. Counting the members' responses: `MemberTally` (one vote for each member), `ReplyTally`
 //    (replies to a request), `Attestations` (answers from checkpoints), `ReportedProgress` (the
 //    network's latest block).
-// 4. Batching, timers and flow control: `CallQueue` (packs calls into requests), `Deadlines`
+// 4. Batching, timers and flow control: `SessionPool` (chooses the requests in flight, and their
+//    sessions), `CallQueue` (packs calls into requests), `Deadlines`
 //    (timers of calls), `ClientPacing` (retransmission timeouts), `Deliveries` (back-off from busy
-//    members), `SendWindow` (limits the bytes in flight), `NodeChoice` (for a client that calls
+//    members), `SendWindow` (limits what is in flight), `NodeChoice` (for a client that calls
 //    through one node).
 // 5. Offline verification: `LightClient` (follows the members, checks certificates), `Receipt`
 //    (proves an execution), `MerkleProof` (proves rows), `CertifiedBlock` (proves a decision),
@@ -65,7 +66,7 @@ public struct ClientEngine: Sendable {
     case finished(tag: UInt64, Result<CallOutcome, ClientError>)
     /// The members have changed: connect to the new ones.
     indirect case enteredEpoch(Epoch, Membership)
-    /// At least one correct replica has refused the present request as busy. The client keeps
+    /// At least one correct replica has refused a request as busy. The client keeps
     /// repeating the request, but less often.
     case congested(Refusal)
     /// A replica sent an invalid message, which was ignored.
@@ -84,10 +85,11 @@ public struct ClientEngine: Sendable {
     var query: UInt64?
   }
 
-  /// The tags under which the quorum client runs the present request, and the fast read that serves all
-  /// calls for single rows. Queries that serve only one call get higher tags.
-  private static let requestTag: UInt64 = 1
-  private static let rowsTag: UInt64 = 2
+  /// The tag under which the quorum client runs the fast read that serves all calls for single rows.
+  /// Requests get lower tags, and queries that serve only one call get higher ones.
+  private static let rowsTag = tag(ofSession: Request.sessionCount)
+
+  private static func tag(ofSession session: Int) -> UInt64 { UInt64(session) + 1 }
 
   package private(set) var quorumClient: QuorumClient
   private let sharesRequests: Bool
@@ -95,7 +97,7 @@ public struct ClientEngine: Sendable {
   private var actions: ArraySlice<Action> = []
 
   private var calls: [UInt64: OpenCall] = [:]
-  private var requests = CallQueue(firstLimit: AdmissionLimits.firstCalls)
+  private var requests: SessionPool
   private var rows = CallQueue()
   /// Maps the quorum client's tag of each query that serves only one call to the tag of that call.
   private var queries: [UInt64: UInt64] = [:]
@@ -103,13 +105,8 @@ public struct ClientEngine: Sendable {
   /// The block of the latest certified state that a read has returned. Later certified reads ask
   /// for this block or a later one, so that they never go back in time.
   private var certified: SequenceNumber = 0
-  private var deliveries = Deliveries()
   /// The time of the first query since any attempt has succeeded.
   private var firstUnansweredQuery: Micros?
-  /// Whether new requests must wait, because the clients that share these connections have too many
-  /// bytes in flight (see `SendWindow`). After clearing this flag, handle a `.timer` event so that
-  /// the waiting calls are sent.
-  package var isHeldBack = false
 
   private var timeouts = Deadlines()
   /// For each command with a timeout, the time after which its result would probably arrive too
@@ -137,6 +134,7 @@ public struct ClientEngine: Sendable {
   package init(of application: ApplicationSettings, _ quorumClient: QuorumClient) {
     self.quorumClient = quorumClient
     sharesRequests = application.sharesRequests
+    requests = SessionPool(keepsOrder: application.keepsCommandOrder)
   }
 
   /// The members of the latest known epoch.
@@ -145,21 +143,43 @@ public struct ClientEngine: Sendable {
   /// The number of calls in progress.
   public var unfinished: Int { calls.count }
 
-  /// The number of calls that are in the present request or wait for a later one, and the uptime at
-  /// which the oldest of them began.
+  /// The number of calls that are in a request or wait for one, and the uptime at which the oldest of
+  /// them began.
   package var backlog: (calls: Int, since: Micros?) {
     (requests.count, requests.oldest.flatMap { calls[$0]?.began })
   }
 
-  /// The time since which the present request, or all reads, have had no result. Nil if none waits.
-  package var waitingSince: Micros? {
-    if case .idle = quorumClient.phase { return firstUnansweredQuery }
-    return min(quorumClient.pacing.sentAt, firstUnansweredQuery ?? quorumClient.pacing.sentAt)
+  /// The time since which the request in a session has had no result. Nil if there is none. As in
+  /// `Call.session`, session 0 also stands for a probe and for all reads.
+  package func waitingSince(in session: Int) -> Micros? {
+    let sentAt = quorumClient.pendingRequest(in: session)?.attempts.sentAt
+    guard session == 0 else { return sentAt }
+    let probedAt = quorumClient.requests.first(where: \.isProbing)?.attempts.sentAt
+    return [sentAt, probedAt, firstUnansweredQuery].compactMap(\.self).min()
   }
 
-  package var bytesInFlight: Int { requests.bytesInFlight }
-  package var needsRoom: Bool { requests.count > 0 && requests.bytesInFlight == 0 }
+  /// The most that this client may have in flight: see `SendWindow`. After raising it, handle a
+  /// `.timer` event so that the waiting calls are sent.
+  var room: SessionPool.Room {
+    get { requests.room }
+    set { requests.room = newValue }
+  }
+
+  var requestsInFlight: Int { requests.flights.count }
+  var bytesInFlight: Int { requests.bytesInFlight }
+
+  /// The bytes of the requests in flight that the members haven't refused as busy.
+  var unrefusedBytesInFlight: Int {
+    let refused = quorumClient.requests.filter(\.isCongested).map(\.bundle.session)
+    return requests.flights.reduce(0) { refused.contains($1.session) ? $0 : $0 + $1.bytes }
+  }
+
+  var needsRoom: Bool { requests.hasRequest(at: now.uptime) && quorumClient.probingSession == nil }
   package var tags: [UInt64] { calls.keys.sorted() }
+
+  /// The events that end all calls. Handle them together, or the engine would go on to send the calls
+  /// that are left.
+  package var cancellations: [Event] { tags.reversed().map { .cancel(tag: $0) } }
 
   /// The uptime at which `.timer` is due, or nil.
   public var timerDue: Duration? { timerDueMicros.map { Duration($0) } }
@@ -169,8 +189,9 @@ public struct ClientEngine: Sendable {
     func consider(_ time: Micros?) { if let time, time < first ?? Micros(.max) { first = time } }
     consider(pauses.first)
     consider(lastChances.first)
-    consider(deliveries.retry)
-    if requests.count > 0, !isHeldBack { consider(requests.pause?.until) }
+    for flight in requests.flights { consider(flight.deliveries.retry) }
+    // A batch that is already due waits for a reply, or for room.
+    if let due = requests.nextBatchDue, due > now.uptime { consider(due) }
     if rows.count > 0 { consider(rows.pause?.until) }
     consider(quorumClient.timerDue)
     return first
@@ -194,11 +215,13 @@ public struct ClientEngine: Sendable {
     case .cancel(let tag): cancel(tag)
     case .reply(let reply, let key):
       if reply.body.outcome.isBusy, members.seat(of: reply.signer) != nil {
-        deliveries.recordBusy(reply.body.request, from: reply.signer, at: now.uptime)
+        updateDeliveries(ofRequest: reply.body.number) { [now] in
+          $0.recordBusy(reply.body.request, from: reply.signer, at: now.uptime)
+        }
       }
       feed(.reply(reply, authenticatedKey: key))
     case .answer(let answer): feed(.answer(answer))
-    case .disconnected: quorumClient.bringResendForward(at: now.uptime)
+    case .disconnected: quorumClient.bringResendsForward(at: now.uptime)
     case .timer: fireTimers()
     }
   }
@@ -238,31 +261,46 @@ public struct ClientEngine: Sendable {
     while let tag = timeouts.takeDue(at: now.uptime) { cancel(tag) }
     while let tag = pauses.takeDue(at: now.uptime) { attemptRead(tag) }
     while let tag = lastChances.takeDue(at: now.uptime) {
-      if requests.sentTags.contains(tag) { calls[tag]?.isLate = true } else { cancel(tag) }
+      if requests.isSent(tag) { calls[tag]?.isLate = true } else { cancel(tag) }
     }
-    retryOrCancelRefusedRequest()
+    for session in requests.flights.map(\.session) { retryOrCancelRefusedRequest(in: session) }
     if let due = quorumClient.timerDue, due <= now.uptime { feed(.timer) }
   }
 
-  /// Sends the present request again to the members that refused it as busy, once the back-off has
+  /// Sends a request again to the members that refused it as busy, once the back-off has
   /// ended.
   ///
   /// If a quorum is busy, one of the request's calls is close to its timeout, and all of them have
   /// timeouts, this cancels all its calls instead, because a signed request can't be split. That
   /// makes room for later calls. Otherwise an overloaded network would mostly execute calls whose
   /// callers have already given up.
-  private mutating func retryOrCancelRefusedRequest() {
-    let busy = deliveries.takeRetries(at: now.uptime)
-    guard !busy.isEmpty, let request = deliveries.request else { return }
-    let open = requests.sentTags.compactMap { calls[$0] }
+  private mutating func retryOrCancelRefusedRequest(in session: Int) {
+    guard let index = requests.flights.firstIndex(where: { $0.session == session }) else { return }
+    let busy = requests.flights[index].deliveries.takeRetries(at: now.uptime)
+    guard !busy.isEmpty, let request = requests.flights[index].deliveries.request else { return }
+    let tags = requests.tags(in: requests.flights[index])
+    let open = tags.compactMap { calls[$0] }
     if members.quorum.isReached(by: members.power(of: busy)), open.contains(where: \.isLate),
       open.allSatisfy({ $0.timeout != nil })
     {
-      for tag in requests.sentTags { cancel(tag) }
+      for tag in tags { cancel(tag) }
     } else {
       let others = members.members.map(\.id).filter { !busy.contains($0) }
       actions.append(.broadcast(.request(request), except: others))
     }
+  }
+
+  /// Changes the deliveries of the request in flight that has this number. A probe counts as the
+  /// request that waits for it.
+  @discardableResult
+  private mutating func updateDeliveries<Value>(
+    ofRequest number: UInt64, _ change: (inout Deliveries) -> Value
+  ) -> Value? {
+    let session = number == 0 ? quorumClient.probingSession : Request.session(of: number)
+    guard let index = requests.flights.firstIndex(where: { $0.session == session }) else {
+      return nil
+    }
+    return change(&requests.flights[index].deliveries)
   }
 
   // MARK: Calls
@@ -281,7 +319,9 @@ public struct ClientEngine: Sendable {
     }
     switch call.kind {
     case .commands(let commands):
-      requests.add(commands, tag: tag, isAlone: call.needsReceipt, timeout: span)
+      requests.add(
+        commands, tag: tag, isAlone: call.needsReceipt || !sharesRequests,
+        hasClaims: call.hasClaims, timeout: span)
     case .approval(let change): requests.add([change.operation], tag: tag, isAlone: true)
     case .row, .read, .events, .governance: attemptRead(tag)
     }
@@ -289,17 +329,27 @@ public struct ClientEngine: Sendable {
 
   private mutating func cancel(_ tag: UInt64) {
     guard let open = calls[tag] else { return }
-    var mayRun = requests.cancel(tag)
-    // While the quorum client waits for the replies to its probe, the request isn't signed yet. If all
-    // its calls have ended by then, it never will be, so this call certainly won't run.
-    if case .probing = quorumClient.phase, requests.isAbandoned { mayRun = false }
+    var error = ClientError.notSent(.abandoned)
+    if let flight = requests.cancel(tag),
+      let pending = quorumClient.pendingRequest(in: flight.session),
+      // While the client waits for the replies to its probe, the request isn't signed yet. If all its
+      // calls have ended by then, it never will be, so this call certainly won't run.
+      !(pending.isProbing && requests.isAbandoned(flight)), !open.call.isRead
+    {
+      error = pending.isCongested ? .busy : .unknown
+      requests.markDoubtful(flight.session)
+    }
     _ = rows.cancel(tag)
-    let unknown: ClientError = quorumClient.isCongested ? .busy : .unknown
-    endCall(
-      tag, .failure(open.call.isRead ? .unanswered(nil) : mayRun ? unknown : .notSent(.abandoned)))
+    endCall(tag, .failure(open.call.isRead ? .unanswered(nil) : error))
     if let query = open.query { feed(.abandon(tag: query)) }
-    if requests.isAbandoned { feed(.abandon(tag: Self.requestTag)) }
+    abandonUnawaitedRequests()
     if rows.isAbandoned { feed(.abandon(tag: Self.rowsTag)) }
+  }
+
+  private mutating func abandonUnawaitedRequests() {
+    for flight in requests.flights.filter(requests.isAbandoned) {
+      feed(.abandon(tag: Self.tag(ofSession: flight.session)))
+    }
   }
 
   private mutating func endCall(_ tag: UInt64, _ result: Result<CallOutcome, ClientError>) {
@@ -311,19 +361,25 @@ public struct ClientEngine: Sendable {
     actions.append(.finished(tag: tag, result))
   }
 
-  /// Packs the waiting row reads into one fast read, and the waiting calls into one request, and
-  /// sends both. Each queue sends nothing while its previous batch is still in progress.
+  /// Packs the waiting row reads into one fast read, and the waiting calls into requests, and sends as
+  /// many of them as may be in flight.
   private mutating func sendBatchedCalls() {
     if let operations = rows.nextRequest(byteLimit: 32 << 10, at: now.uptime) {
       feed(.read(tag: Self.rowsTag, question: Reading.question(for: operations), .fast()))
     }
-    let limit = sharesRequests ? Int(quorumClient.parameters.requestByteLimit) : 0
-    while !isHeldBack, let operations = requests.nextRequest(byteLimit: limit, at: now.uptime) {
+    abandonUnawaitedRequests()
+    let limit = Int(quorumClient.parameters.requestByteLimit)
+    while quorumClient.probingSession == nil,
+      let (flight, operations) = requests.nextRequest(byteLimit: limit, at: now.uptime)
+    {
       // Another client may have used this key since the last request. Clients number their requests
       // from the time of day on, so skip ahead to that time.
-      quorumClient.skipNumbersIfIdle(below: now.timeOfDay.rawValue)
-      let needsReceipt = requests.sentTags.first.flatMap { calls[$0] }?.call.needsReceipt == true
-      feed(.submit(tag: Self.requestTag, operations: operations, withReceipt: needsReceipt))
+      quorumClient.skipSerials(below: now.timeOfDay.rawValue)
+      let first = requests.tags(in: flight).first.flatMap { calls[$0] }
+      feed(
+        .submit(
+          tag: Self.tag(ofSession: flight.session), operations: operations,
+          withReceipt: first?.call.needsReceipt == true, session: flight.session))
     }
   }
 
@@ -333,10 +389,11 @@ public struct ClientEngine: Sendable {
     calls[tag]?.strategy?.advance()
     guard let open = calls[tag], let strategy = open.strategy else { return }
     switch (strategy.attempt, open.call.kind, open.call.reading) {
-    case (.sharedFast, .row(let key), _): rows.add([Request.separateCalls + key], tag: tag)
+    case (.sharedFast, .row(let key), _): rows.add(.init([Request.separateCalls + key], tag: tag))
     case (.inRequest, .row(let key), _):
-      requests.add([Request.operation(reading: key, in: quorumClient.light.epoch)], tag: tag)
-    case (.barrier, _, _): requests.add([ReadStrategy.barrier], tag: tag)
+      let operation = Request.operation(reading: key, in: quorumClient.light.epoch)
+      requests.add([operation], tag: tag, isAlone: !sharesRequests)
+    case (.barrier, _, _): requests.add([ReadStrategy.barrier], tag: tag, isAlone: !sharesRequests)
     case (.fast, .governance, _): startRead(Governance.question, .fast(.sameAnswer), for: tag)
     case (.fast, _, let reading?): startRead(reading.question, .fast(), for: tag)
     case (.certified(let block), .row(let key), _):
@@ -399,12 +456,14 @@ public struct ClientEngine: Sendable {
     for effect in effects {
       switch effect {
       case .broadcast(let request):
-        let excepted = deliveries.recordBroadcast(request, at: now.uptime)
-        actions.append(.broadcast(.request(request), except: excepted))
+        let excepted = updateDeliveries(ofRequest: request.number) { [now] in
+          $0.recordBroadcast(request, at: now.uptime)
+        }
+        actions.append(.broadcast(.request(request), except: excepted ?? []))
       case .askAll(let query): actions.append(.broadcast(.query(query), except: []))
       case .ask(let query, let replica): actions.append(.send(.query(query), to: replica))
       case .enteredEpoch(let epoch, let members):
-        deliveries = Deliveries()
+        for index in requests.flights.indices { requests.flights[index].deliveries = Deliveries() }
         actions.append(.enteredEpoch(epoch, members))
       case .congested(let refusal): actions.append(.congested(refusal))
       case .report(let replica, let error): actions.append(.ignored(replica, error))
@@ -422,13 +481,9 @@ public struct ClientEngine: Sendable {
   ) {
     let bytes = try? result.get().bytes
     if bytes != nil { firstUnansweredQuery = nil }
-    var parts: [(tag: UInt64, results: ArraySlice<CallResult>)] = []
-    if innerTag == Self.requestTag {
-      deliveries = Deliveries()
-      // The quorum client has learned of a lower request size limit since these calls were packed
-      // together. Nothing was sent, so queue the calls again for smaller requests.
-      if case .failure(.notSent(.tooLarge)) = result, requests.requeueIfShared() { return }
-      parts = requests.finish(reply: bytes, at: now.uptime)
+    var parts: [CallQueue.Ended] = []
+    if innerTag < Self.rowsTag {
+      parts = requests.finish(in: Int(innerTag) - 1, with: result, at: now.uptime)
     } else if innerTag == Self.rowsTag {
       parts = rows.finish(reply: bytes, at: now.uptime)
     } else if let tag = queries.removeValue(forKey: innerTag) {
@@ -446,7 +501,7 @@ public struct ClientEngine: Sendable {
         }
       let outcome = result.map {
         CallOutcome(
-          results, in: $0.block, isOrdered: innerTag == Self.requestTag, receipt: $0.receipt,
+          results, in: $0.block, isOrdered: innerTag < Self.rowsTag, receipt: $0.receipt,
           proof: $0.proof)
       }
       endOrRetry(open, tag, with: outcome)

@@ -9,58 +9,58 @@ struct ClientPacing: Sendable {
   /// about how long requests take.
   private var latest: (probe: Micros, request: Micros) = (0, 0)
 
-  // The state of the present request or probe.
-  private(set) var sentAt: Micros = 0
-  private var isRepeated = false
-  /// The number of successive repetitions without an answer from a new member.
-  private var unansweredRepetitions: UInt64 = 0
-  /// The voting power that had answered at the last repetition.
-  private var heardBefore: VotingPower = 0
+  /// The copies that were sent of one request or probe.
+  struct Attempts: Sendable {
+    /// The time of the first one.
+    let sentAt: Micros
+    fileprivate var isRepeated = false
+    /// The number of successive repetitions without an answer from a new member.
+    fileprivate var unansweredRepetitions: UInt64 = 0
+    /// The voting power that had answered at the last repetition.
+    fileprivate var heardBefore: VotingPower = 0
+
+    init(sentAt: Micros) { self.sentAt = sentAt }
+
+    mutating func recordTimeout(heard: VotingPower) {
+      isRepeated = true
+      // Reset the back-off if another member has answered since the last repetition: the network
+      // works, the other messages were lost, and waiting longer wouldn't help. Only a member's first
+      // answer counts, so Byzantine members can't keep the client sending quickly.
+      unansweredRepetitions = heard > heardBefore ? 0 : unansweredRepetitions + 1
+    }
+
+    /// Records that a copy was sent. `heard` is the voting power that has answered so far.
+    mutating func recordSent(heard: VotingPower) { heardBefore = heard }
+  }
 
   init(_ options: ClientSettings) { self.options = options }
 
-  /// Resets the back-off before a new request or probe is first sent.
-  mutating func resetBackoff() {
-    isRepeated = false
-    unansweredRepetitions = 0
-  }
-
-  /// Records that a request or probe was sent, and returns the time to wait before repeating it.
-  /// `heard` is the voting power that has answered so far. `areRepliesDue` means that a correct
-  /// member has replied, so that missing replies were probably lost.
+  /// The time to wait before repeating a request or probe that was just sent. `areRepliesDue` means
+  /// that a correct member has replied, so that missing replies were probably lost.
   ///
   /// Unless replies are due, the message most likely still waits in the members' queues. A copy
   /// would lengthen those queues, until every message is repeated. The client then waits twice as
   /// long as its latest message took, or as long again as this one has taken so far.
-  mutating func recordSent(isProbe: Bool, heard: VotingPower, areRepliesDue: Bool, at now: Micros)
-    -> Micros
+  func wait(after attempts: Attempts, isProbe: Bool, areRepliesDue: Bool, at now: Micros) -> Micros
   {
-    if !isRepeated { sentAt = now }
-    heardBefore = heard
-    guard !areRepliesDue else { return waitAfterLoss }
+    guard !areRepliesDue else { return waitAfterLoss(in: attempts) }
     let usual = isProbe ? latest.probe : max(latest.probe, latest.request)
     let least = isProbe ? AdmissionLimits.probeRepetition : AdmissionLimits.requestRepetition
-    let patience = max(least, usual * 2, now - sentAt)
-    return max(waitAfterLoss, min(patience, Micros(options.maximumTimeout)))
+    let patience = max(least, usual * 2, now - attempts.sentAt)
+    return max(waitAfterLoss(in: attempts), min(patience, Micros(options.maximumTimeout)))
   }
 
   /// The time to wait once there is a sign that a message or its answer was lost.
-  var waitAfterLoss: Micros { backoff(after: unansweredRepetitions) }
-
-  mutating func recordTimeout(heard: VotingPower) {
-    isRepeated = true
-    // Reset the back-off if another member has answered since the last repetition: the network
-    // works, the other messages were lost, and waiting longer wouldn't help. Only a member's first
-    // answer counts, so Byzantine members can't keep the client sending quickly.
-    unansweredRepetitions = heard > heardBefore ? 0 : unansweredRepetitions + 1
+  func waitAfterLoss(in attempts: Attempts) -> Micros {
+    backoff(after: attempts.unansweredRepetitions)
   }
 
-  /// Records how long the present request or probe took. A repeated message doesn't enter the
-  /// smoothed response time, because it is unknown which copy was answered (Karn's algorithm).
-  mutating func recordResponseTime(isProbe: Bool, at now: Micros) {
-    let time = now - sentAt
+  /// Records how long a request or probe took. A repeated message doesn't enter the smoothed response
+  /// time, because it is unknown which copy was answered (Karn's algorithm).
+  mutating func recordResponseTime(of attempts: Attempts, isProbe: Bool, at now: Micros) {
+    let time = now - attempts.sentAt
     if isProbe { latest.probe = time } else { latest.request = time }
-    if !isRepeated { recordRoundTrip(time) }
+    if !attempts.isRepeated { recordRoundTrip(time) }
   }
 
   private mutating func recordRoundTrip(_ sample: Micros) {

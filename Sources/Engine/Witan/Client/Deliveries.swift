@@ -1,4 +1,4 @@
-/// Decides which members get a client's present request again, and backs off from busy members. An
+/// Decides which members get one of a client's requests again, and backs off from busy members. An
 /// unnecessary copy would add to the load that has delayed the request in the first place.
 struct Deliveries: Sendable {
   private(set) var request: Request?

@@ -2,8 +2,8 @@ extension QuorumClient {
   /// An input of a client. Tags are chosen by the caller and identify what it submitted.
   package enum Input: Sendable {
     /// Have a bundle of operations executed, as a unit and at most once. It is refused while
-    /// another bundle is in progress.
-    case submit(tag: UInt64, operations: [[UInt8]], withReceipt: Bool = true)
+    /// another bundle is in progress in its session, or any probe is.
+    case submit(tag: UInt64, operations: [[UInt8]], withReceipt: Bool = true, session: Int = 0)
     /// Read the state.
     case read(tag: UInt64, question: [UInt8], Read)
     /// Stop waiting for a bundle or read.

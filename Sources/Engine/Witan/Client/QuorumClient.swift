@@ -3,8 +3,8 @@
 /// as one request) executed exactly once, and reads the state. It trusts no single replica, and no
 /// single replica can stop it from making progress.
 ///
-/// The client has one request at a time, and the engine keeps further calls until it has ended.
-/// The effect of each input:
+/// The client has one request at a time in each session, and the engine chooses the sessions. The
+/// effect of each input on a session:
 ///
 /// ```
 /// input           idle             probing                    requesting
@@ -41,12 +41,7 @@ package struct QuorumClient: Sendable {
     let tag: UInt64
     let operations: [[UInt8]]
     var needsReceipt = true
-  }
-
-  enum Phase: Sendable {
-    case idle
-    case probing(Bundle)
-    case requesting(Outstanding)
+    var session = 0
   }
 
   let signer: Signer
@@ -66,26 +61,24 @@ package struct QuorumClient: Sendable {
   var pacing: ClientPacing
 
   // Requests.
-  var phase: Phase = .idle
-  var number: UInt64
+  /// The bundles in progress, oldest first.
+  var requests: [PendingRequest] = []
+  /// The serial of the next request, in whichever session.
+  var serial: UInt64
   /// The latest probe: a request that is never valid, because no sequence is that low. Every
   /// replica refuses it, and its reply contains the last sequence that it executed, and the last
   /// number of this key.
   var probe: Request?
 
-  /// For each member, the highest request number of this key that it has executed, according to its
+  /// For each member, the highest serial of this key that it has executed, according to its
   /// reply to the present probe.
   var lastNumbers: [Seat: UInt64] = [:]
-  /// False until a probe has shown that no request with `number` has run.
+  /// False until a probe has shown that no request with `serial` has run.
   var isNumberChecked = false
   var executed: ReportedProgress
   /// The time at which the members last confirmed the network's latest block (`executed`). If that
   /// is too long ago, the next request begins with a probe.
   var confirmedAt: Micros?
-  /// Whether at least one correct member has refused the present request as busy.
-  var isCongested = false
-  /// The time at which the present request or probe is sent again.
-  var repeatsAt: Micros?
 
   // Reads.
   var reads: [PendingRead] = []
@@ -123,32 +116,24 @@ package struct QuorumClient: Sendable {
     startedAt = timeOfDay
     members = checkpoint?.members ?? genesis.members
     pacing = ClientPacing(options)
-    number = max(1, firstNumber)
+    serial = max(1, firstNumber)
     // Start the query numbers at `firstNumber` too. If a query repeated the number of an earlier
     // client with this key, an old answer could be replayed for it.
-    queryNumber = number - 1
+    queryNumber = serial - 1
     executed = ReportedProgress(peers: members.count)
   }
 
   /// The number of bundles and reads in progress.
-  package var unfinished: Int {
-    if case .idle = phase { reads.count } else { reads.count + 1 }
-  }
+  package var unfinished: Int { reads.count + requests.count }
 
-  /// Skips the numbers that another client with this key may have used in the meantime.
-  package mutating func skipNumbersIfIdle(below next: UInt64) {
-    if case .idle = phase { number = max(number, next) }
-  }
+  /// Skips the serials that another client with this key may have used in the meantime.
+  package mutating func skipSerials(below next: UInt64) { serial = max(serial, next) }
 
-  /// The tags of the bundle and the reads in progress.
-  package var tags: [UInt64] {
-    let ofReads = reads.map(\.tag)
-    return switch phase {
-    case .idle: ofReads
-    case .probing(let bundle): ofReads + [bundle.tag]
-    case .requesting(let outstanding): ofReads + [outstanding.bundle.tag]
-    }
-  }
+  /// The tags of the bundles and the reads in progress.
+  package var tags: [UInt64] { reads.map(\.tag) + requests.map(\.bundle.tag) }
+
+  /// The time at which the next request or probe is sent again.
+  var repeatsAt: Micros? { requests.reduce(nil) { min($0 ?? $1.repeatsAt, $1.repeatsAt) } }
 
   /// The time of the next timeout.
   package var timerDue: Micros? { reads.reduce(repeatsAt) { min($0 ?? $1.deadline, $1.deadline) } }
@@ -161,8 +146,10 @@ package struct QuorumClient: Sendable {
     origin = origin ?? self.now
     guard !light.isExpired else { return handleAfterTrustingPeriod(input, into: &effects) }
     switch input {
-    case .submit(let tag, let operations, let needsReceipt):
-      submit(Bundle(tag: tag, operations: operations, needsReceipt: needsReceipt), into: &effects)
+    case .submit(let tag, let operations, let needsReceipt, let session):
+      let bundle = Bundle(
+        tag: tag, operations: operations, needsReceipt: needsReceipt, session: session)
+      submit(bundle, into: &effects)
     case .read(let tag, let question, let read):
       beginRead(read, tag: tag, question: question, into: &effects)
     case .abandon(let tag): abandon(tag, into: &effects)
@@ -178,7 +165,7 @@ package struct QuorumClient: Sendable {
     for tag in tags { abandon(tag, into: &effects) }
     reads.removeAll(where: \.isLineage)
     switch input {
-    case .submit(let tag, _, _), .read(let tag, _, _):
+    case .submit(let tag, _, _, _), .read(let tag, _, _):
       effects.append(.finished(tag: tag, .failure(.notSent(.expired))))
     default: break
     }
@@ -191,18 +178,11 @@ package struct QuorumClient: Sendable {
       }
       timeOut(readAt: index, into: &effects)
     }
-    guard let repeatsAt, repeatsAt <= now else { return }
-    pacing.recordTimeout(heard: heard)
-    sendRequest(into: &effects)
-    sendLineageQueryIfNoQuorum(into: &effects)
-  }
-
-  /// The voting power of the members that have answered the current request.
-  var heard: VotingPower {
-    switch phase {
-    case .idle: 0
-    case .probing: executed.heard
-    case .requesting(let outstanding): outstanding.tally.heard
+    for index in requests.indices where requests[index].repeatsAt <= now {
+      let heard = heard(by: requests[index])
+      requests[index].attempts.recordTimeout(heard: heard)
+      sendRequest(at: index, into: &effects)
+      sendLineageQueryIfNoQuorum(into: &effects)
     }
   }
 
@@ -228,29 +208,28 @@ package struct QuorumClient: Sendable {
   }
 
   /// Switches to the members of the latest known epoch. Responses of the former members no longer
-  /// count, so this discards them, gives up reads that need a quorum, and sends the present request
-  /// to the new members.
+  /// count, so this discards them, gives up reads that need a quorum, and sends the requests in
+  /// progress to the new members.
   mutating func enterLatestEpoch(into effects: inout [Effect]) {
     guard let members = light.verifier.members(of: light.epoch) else { return }
     self.members = members
     effects.append(.enteredEpoch(light.epoch, members))
     executed = ReportedProgress(peers: members.count, known: executed.known)
     lastNumbers = [:]
-    if case .requesting(let outstanding) = phase,
-      outstanding.request.footprint > parameters.requestByteLimit
-    {
-      // The new epoch has a lower size limit than this request needs. Replicas drop an oversized
-      // request without a reply, so stop waiting for one.
-      abandon(outstanding.bundle.tag, into: &effects)
-    }
-    if case .requesting(var outstanding) = phase {
-      outstanding.tally = ReplyTally(for: outstanding.request, among: members, in: light.epoch)
-      phase = .requesting(outstanding)
+    // The new epoch may have a lower size limit than a request needs. Replicas drop an oversized
+    // request without a reply, so stop waiting for one.
+    for pending in requests
+    where pending.tally?.request.footprint ?? 0 > parameters.requestByteLimit {
+      abandon(pending.bundle.tag, into: &effects)
     }
     for index in reads.indices.reversed() where reads[index].needsQuorum {
       giveUp(readAt: index, into: &effects)
     }
-    if case .idle = phase { return }
-    sendRequest(into: &effects)
+    for index in requests.indices {
+      if let request = requests[index].tally?.request {
+        requests[index].tally = ReplyTally(for: request, among: members, in: light.epoch)
+      }
+      sendRequest(at: index, into: &effects)
+    }
   }
 }

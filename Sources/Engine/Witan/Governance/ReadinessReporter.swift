@@ -28,7 +28,7 @@ struct ReadinessReporter: Sendable {
       return replica.rounds.number.isMultiple(of: 8) ? report : nil
     }
     report = Request(
-      number: sessions.nextNumber(of: signer.publicKey),
+      number: sessions.lastSerial(of: signer.publicKey) + 1,
       expiry: replica.executed.advanced(by: replica.parameters.requestLifetime),
       operations: operations, signer: signer, chain: replica.chain)
     return report

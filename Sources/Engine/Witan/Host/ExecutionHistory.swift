@@ -13,7 +13,7 @@ struct ExecutionHistory: Sendable {
   /// checkpoint, `Replica.executed` advances a little later than this value.
   private(set) var lastApplied: SequenceNumber = 0
   private let lastDoubtful: SequenceNumber
-  /// The highest request number of each client in the doubtful blocks.
+  /// The highest serial of each client in the doubtful blocks.
   private var doubtfulNumbers: [PublicKey: UInt64] = [:]
 
   init(in journal: Journal.Recovery) {
@@ -21,7 +21,7 @@ struct ExecutionHistory: Sendable {
     lastDoubtful = journal.lastLocked
     for slot in journal.slots where slot.sequence > highest {
       for request in slot.lock.flatMap({ slot.block($0.digest) })?.requests ?? [] {
-        doubtfulNumbers[request.client] = max(request.number, doubtfulNumbers[request.client] ?? 0)
+        doubtfulNumbers[request.client] = max(request.serial, doubtfulNumbers[request.client] ?? 0)
       }
     }
   }
@@ -56,13 +56,13 @@ struct ExecutionHistory: Sendable {
     allowsRefusal(at: replica) || replica.executed >= highest && !replica.needsTransfer
   }
 
-  /// Returns the client's highest request number in the blocks that this replica may have executed
-  /// before its restart. Returns nil if that number is below the request's, or if the state has
+  /// Returns the client's highest serial in the blocks that this replica may have executed
+  /// before its restart. Returns nil if that serial is below the request's, or if the state has
   /// reached those blocks.
   func numberPossiblyExecuted(covering request: Request, after executed: SequenceNumber) -> UInt64?
   {
     guard executed < lastDoubtful, let last = doubtfulNumbers[request.client] else { return nil }
-    return last >= request.number ? last : nil
+    return last >= request.serial ? last : nil
   }
 
   /// Whether the replica's state is as recent as any that it has had before a restart or repair. A

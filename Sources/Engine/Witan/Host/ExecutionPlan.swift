@@ -74,16 +74,22 @@ struct ExecutionPlan: Sendable {
     let requests = block.requests
     sessions.evict(at: sequence)
     var treatments: [SessionTable.Treatment] = []
-    // The highest request number of each client that runs in this block. Not needed for a single
+    // The highest serial that runs in this block, by client and session. Not needed for a single
     // request.
     let isAlone = requests.count == 1
-    var ranHere: [PublicKey: UInt64] = [:]
+    var ranHere: [PublicKey: [Int: UInt64]] = [:]
     for (index, request) in requests.enumerated() {
       var treatment = sessions.treatment(of: request, at: sequence)
-      if let number = ranHere[request.client], request.number <= number {
+      if let serials = ranHere[request.client],
+        [serials[0], serials[request.session]].contains(where: {
+          $0.map { request.serial <= $0 } ?? false
+        })
+      {
         treatment = .refused(.stale)
       }
-      if treatment == .run, !isAlone { ranHere[request.client] = request.number }
+      if treatment == .run, !isAlone {
+        ranHere[request.client, default: [:]][request.session] = request.serial
+      }
       if treatment != .run, treatments.isEmpty {
         treatments = Array(repeating: .run, count: requests.count)
       }

@@ -6,14 +6,17 @@ enum SystemKey: UInt8 {
   /// The total weight of all sessions, and the lowest expiry with which a request can run without a
   /// session (`SessionTable.floor`).
   case sessionCount, floor
-  /// Followed by a client's key: its session.
+  /// Followed by a session's name: that session. The name is the client's key, and then the session's
+  /// number unless that is 0.
   case session
-  /// Followed by a sequence number and a client's key, without a value: an index of the sessions by
+  /// Followed by a sequence number and a session's name, without a value: an index of the sessions by
   /// their last use, for evicting the least recently used.
   case use
   /// Followed by the key of an administrator or member: the table's floor when that key took
   /// office. The key's directives are checked against this floor, which never rises.
   case officer
+  /// Followed by a client's key: its `SessionSummary`.
+  case sessionSummary
 
   var bytes: [UInt8] { [rawValue] }
 }
@@ -33,12 +36,14 @@ extension StateMap {
 /// The clients' sessions, which ensure that every request runs at most once. They are part of the
 /// replicated state, so that all replicas decide alike.
 ///
-/// A request runs if its number is higher than all that ran for its client, and its expiry (a block
-/// number) is neither past nor more than `sessionHorizon` blocks ahead.
+/// A request runs if its serial is higher than all that ran in its session and in its key's session 0,
+/// and its expiry (a block number) is neither past nor more than `sessionHorizon` blocks ahead.
 ///
 /// A full table evicts the session that was idle longest, and raises the *floor* above the expiry
 /// of all requests that ran in it. Without a session, a request runs only if its expiry isn't below
-/// the floor. So no request runs twice, and a newly signed one is never refused.
+/// the floor. So no request runs twice, and a newly signed one is never refused. A key's
+/// sessions are evicted one by one. Otherwise one small request would keep 63 large results in the
+/// table.
 ///
 /// Administrators and members may sign an approval offline, and submit it much later. Strangers who
 /// flood the table must not be able to invalidate it by raising the floor, nor revive an approval
@@ -79,39 +84,67 @@ struct SessionTable: Sendable {
     permit(genesis.clients ?? [], true)
   }
 
-  private static func key(ofSession client: some Sequence<UInt8>) -> [UInt8] {
-    SystemKey.session.bytes + client
+  private static func name(of client: PublicKey, session: Int) -> [UInt8] {
+    session == 0 ? client.bytes : client.bytes + [UInt8(session)]
+  }
+
+  private static func key(ofSession name: some Sequence<UInt8>) -> [UInt8] {
+    SystemKey.session.bytes + name
+  }
+
+  private static func key(ofSummary client: some Sequence<UInt8>) -> [UInt8] {
+    SystemKey.sessionSummary.bytes + client
   }
 
   private static func key(ofOfficer client: some Sequence<UInt8>) -> [UInt8] {
     SystemKey.officer.bytes + client
   }
 
-  private static func key(ofUse sequence: SequenceNumber, by client: [UInt8] = []) -> [UInt8] {
-    SystemKey.use.bytes + sequence.rawValue.bigEndian.encoded + client
+  private static func key(ofUse sequence: SequenceNumber, of name: [UInt8] = []) -> [UInt8] {
+    SystemKey.use.bytes + sequence.rawValue.bigEndian.encoded + name
   }
 
-  /// The lowest number with which a request of this client can run.
-  func nextNumber(of client: PublicKey) -> UInt64 {
-    (state.record(Self.key(ofSession: client.bytes)) as Session?).map { $0.number &+ 1 } ?? 1
+  private func session(_ number: Int, of client: PublicKey) -> Session? {
+    state.record(Self.key(ofSession: Self.name(of: client, session: number)))
+  }
+
+  private func summary(of client: some Sequence<UInt8>) -> SessionSummary? {
+    state.record(Self.key(ofSummary: client))
+  }
+
+  /// The highest serial that has run in any session of this client, or zero.
+  func lastSerial(of client: PublicKey) -> UInt64 {
+    let others = summary(of: client.bytes) ?? SessionSummary()
+    return max(session(0, of: client)?.serial ?? 0, others.highestSerial, others.evictedSerial)
+  }
+
+  private func isSupersededBySessionZero(_ request: Request) -> Bool {
+    let client = request.client
+    let serials = [session(0, of: client)?.serial, summary(of: client.bytes)?.evictedSerial]
+    return serials.contains { $0.map { request.serial <= $0 } ?? false }
   }
 
   /// The reply that refuses a request. A client whose numbers are too low learns from it where to
   /// continue.
   func replyBody(refusing request: Request, because refusal: Refusal) -> ReplyBody {
     refusal == .stale
-      ? ReplyBody(stale: request, after: nextNumber(of: request.client) &- 1)
+      ? ReplyBody(stale: request, after: lastSerial(of: request.client))
       : ReplyBody(to: request, outcome: .refused(refusal))
   }
 
   /// Decides how a request would be treated if it were executed at this sequence.
   func treatment(of request: Request, at sequence: SequenceNumber) -> Treatment {
     let failures = state.reader.failures
-    let session: Session? = state.record(Self.key(ofSession: request.client.bytes))
+    let session = session(request.session, of: request.client)
     guard session != nil || state.reader.failures == failures else { return .refused(.notServing) }
-    if let session, request.number <= session.number {
+    if let session, request.serial <= session.serial {
       guard session.request == request.digest else { return .refused(.stale) }
       return .repeated(session.outcome, at: session.sequence)
+    }
+    if request.session > 0 {
+      let isSuperseded = isSupersededBySessionZero(request)
+      guard state.reader.failures == failures else { return .refused(.notServing) }
+      if isSuperseded { return .refused(.stale) }
     }
     let floorInOffice: SequenceNumber? =
       request.isDirective ? state.record(Self.key(ofOfficer: request.client.bytes)) : nil
@@ -130,17 +163,22 @@ struct SessionTable: Sendable {
 
   /// Records the outcome of a request that ran.
   mutating func record(_ request: Request, outcome: Outcome, at sequence: SequenceNumber) {
-    let client = request.client.bytes
-    let key = Self.key(ofSession: client)
+    let name = Self.name(of: request.client, session: request.session)
+    let key = Self.key(ofSession: name)
     let previous: Session? = state.record(key)
     if let previous {
-      state.put(Self.key(ofUse: previous.sequence, by: client), nil)
+      state.put(Self.key(ofUse: previous.sequence, of: name), nil)
       count -= min(count, previous.weight)
     }
     let session = Session(request, outcome: outcome, at: sequence, after: previous, floor: floor)
     count += session.weight
     state.put(key, session.encoded)
-    state.put(Self.key(ofUse: sequence, by: client), [])
+    state.put(Self.key(ofUse: sequence, of: name), [])
+    guard request.session > 0 else { return }
+    var others = summary(of: request.client.bytes) ?? SessionSummary()
+    if previous == nil { others.count += 1 }
+    others.highestSerial = max(others.highestSerial, request.serial)
+    state.put(Self.key(ofSummary: request.client.bytes), others.encoded)
   }
 
   /// Evicts the sessions beyond the limit. Called before each block is executed.
@@ -158,13 +196,22 @@ struct SessionTable: Sendable {
     while count > parameters.sessionLimit {
       guard let use = try? uses.nextKey() else { return }
       state.put(use, nil)
-      let client = use.suffix(PublicKey.byteCount)
+      let name = use.dropFirst(end.count)
+      let client = name.prefix(PublicKey.byteCount)
       guard (try? state.value(of: Self.key(ofOfficer: client))) == nil else { continue }
-      let key = Self.key(ofSession: client)
+      let key = Self.key(ofSession: name)
       let session: Session? = state.record(key)
       if let session { floor = max(floor, session.lastExpiry.next) }
       state.put(key, nil)
       count = count - min(count, session?.weight ?? 1)
+      guard var others = summary(of: client) else { continue }
+      if name.count == client.count {
+        // Session 0 must go on superseding requests in the others, whose floors may be lower.
+        others.evictedSerial = max(others.evictedSerial, session?.serial ?? 0)
+      } else {
+        others.count -= min(others.count, 1)
+      }
+      state.put(Self.key(ofSummary: client), others.count > 0 ? others.encoded : nil)
     }
   }
 

@@ -1,4 +1,4 @@
-/// The requests, or the reads, that a node forwards in one lane.
+/// The calls of one kind that a node forwards in one lane.
 ///
 /// The members serve a lane in order of arrival, so a sender that filled it would have all others in
 /// that lane refused as busy. The backlog therefore stays here, where senders take turns, and only a

@@ -32,12 +32,20 @@ package struct Tunnel: Sendable {
     case deliver([UInt8], from: ReplicaID, to: UInt64)
   }
 
+  /// Each kind of call has a window of its own, so that none waits for another.
+  private enum Kind: Int, CaseIterable {
+    case request, read
+    /// A request in one of `Request.solverSessions`.
+    case solverRequest
+  }
+
+  private static var windowCount: Int { Kind.allCases.count * Lane.allCases.count }
+
   private let id: ReplicaID
   private var members: Membership
   private var byteLimit: Int
-  /// The requests and the reads of each lane. They are kept apart, so that neither waits for the
-  /// other.
-  private var calls = [ForwardedCalls](repeating: ForwardedCalls(), count: 2 * Lane.allCases.count)
+  /// The calls of each kind in each lane.
+  private var calls = [ForwardedCalls](repeating: ForwardedCalls(), count: Self.windowCount)
   private var actions: ArraySlice<Action> = []
 
   init(of id: ReplicaID, among members: Membership, under parameters: Parameters) {
@@ -70,12 +78,12 @@ package struct Tunnel: Sendable {
     _ frame: [UInt8], to receivers: [ReplicaID], in lane: Lane, from connection: UInt64,
     of sender: UInt64, at now: Micros
   ) {
-    guard let name = CallName(of: frame) else { return }
+    guard let (name, kind) = Self.identify(frame) else { return }
     let wanted = Set(receivers)
     let call = ForwardedCalls.Call(
       frame: frame, name: name, receivers: members.members.map(\.id).filter(wanted.contains),
       connection: connection, sender: sender)
-    calls[Self.index(of: name, in: lane)].add(call, byteLimit: byteLimit)
+    calls[Self.index(of: kind, in: lane)].add(call, byteLimit: byteLimit)
     sendReadyCalls(at: now)
   }
 
@@ -107,11 +115,24 @@ package struct Tunnel: Sendable {
     }
   }
 
-  private static func index(of name: CallName, in lane: Lane) -> Int {
-    2 * Int(lane.rawValue) + (name.isRequest ? 0 : 1)
+  /// Nil if the frame isn't a request, a query or a question. Signatures aren't checked.
+  private static func identify(_ frame: [UInt8]) -> (CallName, Kind)? {
+    switch try? Call(decoding: frame) {
+    case .request(let request):
+      let kind: Kind = Request.solverSessions.contains(request.session) ? .solverRequest : .request
+      return (CallName(digest: request.digest, isRequest: true), kind)
+    case .query(let query): return (CallName(digest: query.digest, isRequest: false), .read)
+    case nil where Call.isQuestion(frame) && frame.count <= Call.questionBytes:
+      return (CallName(digest: SHA256.hash(frame), isRequest: false), .read)
+    case nil: return nil
+    }
   }
 
-  private static func lane(at index: Int) -> Lane { Lane.allCases[index / 2] }
+  private static func index(of kind: Kind, in lane: Lane) -> Int {
+    Kind.allCases.count * Int(lane.rawValue) + kind.rawValue
+  }
+
+  private static func lane(at index: Int) -> Lane { Lane.allCases[index / Kind.allCases.count] }
 
   // MARK: Frames between members
 
@@ -121,9 +142,11 @@ package struct Tunnel: Sendable {
     case .call(let call, let lane):
       actions.append(.serve(call, connection: Self.connection(of: member, lane)))
     case .response(let response, let lane):
-      let index = Self.index(of: response.name, in: lane)
-      for connection in calls[index].record(response, from: member, among: members) {
-        actions.append(.deliver(response.frame, from: member, to: connection))
+      for kind: Kind in response.name.isRequest ? [.request, .solverRequest] : [.read] {
+        let index = Self.index(of: kind, in: lane)
+        for connection in calls[index].record(response, from: member, among: members) {
+          actions.append(.deliver(response.frame, from: member, to: connection))
+        }
       }
       sendReadyCalls(at: now)
     case .hello, .forward, .forwarded, .refused: break
@@ -163,6 +186,6 @@ package struct Tunnel: Sendable {
     let longest = AdmissionLimits(members: members, parameters: parameters).clientFrameBytes
     let frames = 2 * AdmissionLimits.forwardedBytes(under: parameters) + 2 * longest
     let entries = 3 * AdmissionLimits.forwardedCalls.upperBound * (256 + 12 * members)
-    return 2 * Lane.allCases.count * (frames + entries)
+    return windowCount * (frames + entries)
   }
 }

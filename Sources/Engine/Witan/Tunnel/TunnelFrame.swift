@@ -96,19 +96,6 @@ package struct CallName: Hashable, Sendable {
   let isRequest: Bool
 }
 
-extension CallName {
-  /// Nil if the frame isn't a request, a query or a question. Signatures aren't checked.
-  init?(of frame: [UInt8]) {
-    switch try? Call(decoding: frame) {
-    case .request(let request): self.init(digest: request.digest, isRequest: true)
-    case .query(let query): self.init(digest: query.digest, isRequest: false)
-    case nil where Call.isQuestion(frame) && frame.count <= Call.questionBytes:
-      self.init(digest: SHA256.hash(frame), isRequest: false)
-    case nil: return nil
-    }
-  }
-}
-
 /// A member's reply or answer, with what the node that forwards it needs to know. That node can't
 /// rely on these fields, but the client checks the frame itself.
 package struct CallResponse: Equatable, Sendable {

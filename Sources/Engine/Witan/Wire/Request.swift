@@ -93,8 +93,8 @@ public struct Request: Equatable, Sendable {
 
   /// The client, identified by its key.
   @inlinable public var client: PublicKey { storage.content.client }
-  /// The number that the client gave the request. A request runs only if its number is higher than
-  /// those of all requests of its client that have run.
+  /// The number that the client gave the request. Its highest six bits name one of the key's
+  /// sessions, and the requests of each session run in the order of their numbers.
   @inlinable public var number: UInt64 { storage.content.number }
   /// The last sequence at which the request may run.
   @inlinable public var expiry: SequenceNumber { storage.content.expiry }

@@ -40,7 +40,7 @@ extension Node {
     return try SharedLink(
       of: App.settings, genesis: genesis,
       from: light.isExpired ? ownCheckpoint : configuration.checkpoint,
-      over: route(in: .organisation), log: configuration.log)
+      over: route(in: .organisation), deployment: application, log: configuration.log)
   }
 
   /// The way from clients in this process to the members. A follower has no connections to them, so

@@ -9,7 +9,8 @@ import WitanText
 /// try await node.run()                             // until the task is cancelled
 /// ```
 public final class Node<App: ReplicatedApplication>: Sendable {
-  private let application: Deployment
+  /// The application in its first state.
+  let application: Deployment
   private let solver: (any NodeSolver)?
   package let configuration: NodeConfiguration
   let identity: ReplicaID

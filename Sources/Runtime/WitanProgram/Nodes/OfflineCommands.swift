@@ -60,7 +60,7 @@ enum OfflineCommands {
         "the key file of an administrator or a member (default: only print the change)"),
       .option("out", \.out, .file, "new file for the approval; required with --key"),
       .option(
-        "number", \.number, .integer(1...(1 << 62)),
+        "number", \.number, .integer(1...Request.largestSerial),
         "request number of the approval (default: the current time in microseconds)"),
     ],
     examples: [

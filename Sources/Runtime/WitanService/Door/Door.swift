@@ -19,6 +19,13 @@ protocol AnyDoor: Sendable {
   func answer(_ call: JSONRPC.Call, of user: Int) async throws(RPCError) -> JSON?
 }
 
+/// The commands of one key of a door that have no result yet.
+struct DoorBacklog: Sendable {
+  let key: PublicKey
+  let calls: Int
+  let longestWait: Micros
+}
+
 /// Serves an application's API to the node's own organisation. The node signs the calls, and
 /// verifies their results, as any client does.
 final class Door<App: ReplicatedApplication>: AnyDoor {
@@ -79,6 +86,15 @@ final class Door<App: ReplicatedApplication>: AnyDoor {
   var signatures: [RPCSignature] { methods.signatures }
   var schema: JSON { methods.schema }
   var userCount: Int { users.count }
+
+  var backlogs: [DoorBacklog] {
+    users.map { user in
+      let backlog = user.client.withLock { $0?.client }?.backlog
+      return DoorBacklog(
+        key: user.key.publicKey, calls: backlog?.calls ?? 0,
+        longestWait: Micros(backlog?.longestWait ?? .zero))
+    }
+  }
 
   func user(with authorization: String) -> Int? { tokens[Self.digest(of: authorization)] }
 

@@ -24,6 +24,7 @@ struct NodeHealth: Sendable {
     var statistics = HostStatistics()
     var connections = 0
     var longestWait: Micros = 0
+    var doorBacklogs: [DoorBacklog] = []
     /// Those of the application.
     var alerts: [Alert] = []
     var gauges: [NodeStatus.Metric] = []
@@ -128,6 +129,9 @@ struct NodeHealth: Sendable {
       Alert(
         name: "overloaded", rule: "Calls are refused as busy, or execution has no time to spare.",
         problem: senders.overload),
+      Alert(
+        name: "door_backlog", rule: "A command at the door has waited for 10 seconds.",
+        problem: doorBacklog),
       Alert(name: "flood", rule: RecentSenders.floodRule, problem: senders.flood),
       Alert(name: "no_state", rule: "The state is damaged or outdated.", problem: missingState),
       Alert(name: "no_solver", rule: "The node can't check claims.", problem: status.solverProblem),
@@ -169,6 +173,14 @@ struct NodeHealth: Sendable {
   private var stall: String? {
     guard now - progressed >= Self.stallLimit else { return nil }
     return "requests wait, and no block was executed for \(Human.time(now - progressed))"
+  }
+
+  private var doorBacklog: String? {
+    guard let worst = inspection.doorBacklogs.max(by: { $0.longestWait < $1.longestWait }),
+      worst.longestWait >= Self.stallLimit
+    else { return nil }
+    return
+      "the oldest command of the key \(worst.key.hex) has waited for \(Human.time(worst.longestWait)), in a backlog of \(worst.calls)"
   }
 
   private var missingFeed: String? {

@@ -199,12 +199,14 @@ extension ExecutedBlock {
 
 extension Request {
   fileprivate static let schema: Schema = [
-    "digest": .digest, "client": .digest, "number": .count, "operations": [.encoded],
+    "digest": .digest, "client": .digest, "session": .count, "serial": .count,
+    "operations": [.encoded],
   ]
 
   fileprivate var json: JSON {
     [
-      "digest": .hex(digest.bytes), "client": .hex(client.bytes), "number": .unsigned(number),
+      "digest": .hex(digest.bytes), "client": .hex(client.bytes), "session": .count(session),
+      "serial": .unsigned(serial),
       "operations": .list(Array(operations), JSON.hex),
     ]
   }

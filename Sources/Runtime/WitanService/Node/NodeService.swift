@@ -136,6 +136,7 @@ public final class NodeService<App: ReplicatedApplication>: Sendable {
       return (inspection, needsState ? host.application : nil)
     }
     var inspection = found?.0
+    inspection?.doorBacklogs = door?.backlogs ?? []
     if let application = found?.1 {
       inspection?.alerts = hooks.alerts.map {
         NodeHealth.Alert(
@@ -231,6 +232,17 @@ public final class NodeService<App: ReplicatedApplication>: Sendable {
     page.gauge("witan_oldest_request_seconds", "The time for which the oldest request has waited.")
     {
       $0.sample(health.inspection.longestWait.inSeconds)
+    }
+    if let backlogs = door?.backlogs {
+      page.gauge("witan_door_waiting_calls", "The commands of a key of the door without a result.")
+      {
+        for backlog in backlogs { $0.sample(UInt64(backlog.calls), [("key", backlog.key.hex)]) }
+      }
+      page.gauge("witan_door_oldest_call_seconds", "The time for which the oldest has waited.") {
+        for backlog in backlogs {
+          $0.sample(backlog.longestWait.inSeconds, [("key", backlog.key.hex)])
+        }
+      }
     }
     page.gauge("witan_client_connections", "Open connections of clients.") {
       $0.sample(UInt64(health.inspection.connections))

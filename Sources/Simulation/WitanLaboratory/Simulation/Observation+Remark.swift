@@ -73,7 +73,8 @@ extension Message {
         case .offer: "offers a state"
         case .chunk(let chunk): "\(chunk.pages.count) pages of the state"
         }
-      case .request(let request): "number \(request.number), forwarded"
+      case .request(let request):
+        "serial \(request.serial) in session \(request.session), forwarded"
       case .prepare, .commit, .checkpoint, .fetchBlock, .endorsement, .fetchViewChanges: ""
       }
     var digest = signed?.statement.digest.hex

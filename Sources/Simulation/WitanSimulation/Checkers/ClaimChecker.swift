@@ -18,10 +18,10 @@ struct ClaimChecker: Checker {
   private var memberships: [Epoch: Membership]
   private var claims: [Digest: [ModelClaim]] = [:]
   private var calls: [CallName: [[UInt8]]] = [:]
-  /// The last request that each client signed. It may still run unless it has expired, or its
-  /// number has been used.
-  private var signed: [PublicKey: Request] = [:]
-  private var usedNumbers: [PublicKey: UInt64] = [:]
+  /// The last request that each client signed in each session. It may still run unless it has
+  /// expired, has run or is superseded.
+  private var signed: [PublicKey: [SessionName: Request]] = [:]
+  private var executed = ExecutedSerials()
   private var frontier: SequenceNumber = 0
 
   init(_ context: CheckerContext) {
@@ -60,7 +60,7 @@ struct ClaimChecker: Checker {
     case .report(.enteredEpoch(let epoch, let members)): memberships[epoch] = members
     case .executed(let execution) where execution.sequence > frontier:
       frontier = execution.sequence
-      for request in execution.requests { usedNumbers[request.client] = request.number }
+      for request in execution.requests { executed.record(request) }
     case .sent(.endorsement(let endorsement), _) where endorsement.signer == context.names[machine]:
       let digest = endorsement.statement.digest
       reached.insert(.claimProved)
@@ -99,6 +99,14 @@ struct ClaimChecker: Checker {
     return "it accepts a request whose claims no quorum has proved"
   }
 
+  private func canRun(_ commands: [[UInt8]], of client: PublicKey) -> Bool {
+    // any order: only whether there is one
+    signed[client, default: [:]].values.contains { request in
+      request.expiry > frontier && !executed.covers(request.number, of: client)
+        && commands.allSatisfy(request.operations.contains)
+    }
+  }
+
   private mutating func observe(_ event: Observation.Event, client: Int) -> String? {
     switch event {
     case .called(let call, let tag):
@@ -107,13 +115,15 @@ struct ClaimChecker: Checker {
       }
     case .asked(let request) where request.number > 0:
       claims(of: request)
-      signed[request.client] = request
+      signed[request.client, default: [:]][SessionName(request)] = request
     case .finished(let finished):
       guard let commands = calls.removeValue(forKey: CallName(client: client, tag: finished.tag)),
         case .failure(let failure) = finished.result, failure.effect == .willNeverRun,
-        let request = signed[context.clients[finished.client]], request.expiry > frontier,
-        request.number > usedNumbers[request.client] ?? 0,
-        commands.allSatisfy(request.operations.contains), claims(of: commands).allSatisfy(\.isTrue)
+        canRun(commands, of: context.clients[finished.client]),
+        claims(of: commands).allSatisfy(\.isTrue),
+        // The request may be that of an equal call.
+        !calls.contains(where: { $0.key.client == client && commands.allSatisfy($0.value.contains) }
+        )
       else { break }
       return "is told that a command will never run, although its signed request still can"
     default: break

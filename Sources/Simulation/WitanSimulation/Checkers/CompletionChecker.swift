@@ -34,12 +34,13 @@ package struct CompletionChecker: Checker {
   }
 
   private struct Client {
-    var request: Request?
-    var support: Support = []
+    /// The latest request of each session, and the replies to it.
+    var requests: [SessionName: (request: Request, support: Support)] = [:]
+    var highestSerial: UInt64 = 0
     var reads: [Read] = []
     /// The last reply or answer that the client received. If a call completes, this must be the
     /// statement that enough members support.
-    var last: (word: Word, read: Read?, hasProof: Bool)?
+    var last: (word: Word, session: SessionName?, read: Read?, hasProof: Bool)?
     /// False for a hostile client, which sends requests without calls.
     var hasCalled = false
     /// The digests of the client's first probe since its last restart, and before that restart. A
@@ -129,10 +130,12 @@ package struct CompletionChecker: Checker {
       clients[client].probe = clients[client].probe ?? probe.digest
       guard probe.digest == clients[client].earlierProbe else { break }
       return "repeats a probe of an earlier run, so that outdated replies would count"
-    case .asked(let request) where request.number > 0 && request != clients[client].request:
+    case .asked(let request)
+    where request != clients[client].requests[SessionName(request)]?.request:
       defer {
-        clients[client].request = request
-        clients[client].support = []
+        clients[client].requests[SessionName(request)] = (request, [])
+        clients[client].highestSerial = max(
+          clients[client].highestSerial, SessionName.serial(of: request.number))
       }
       return problem(inSigning: request, after: clients[client])
     case .queried(let query)
@@ -144,10 +147,11 @@ package struct CompletionChecker: Checker {
       let word = Word(
         epoch: reply.statement.epoch, sequence: reply.statement.sequence,
         outcome: reply.body.outcome)
-      clients[client].last = (word, nil, false)
-      guard reply.body.request == clients[client].request?.digest else { break }
+      let session = SessionName(reply.body.client, number: reply.body.number)
+      clients[client].last = (word, session, nil, false)
+      guard reply.body.request == clients[client].requests[session]?.request.digest else { break }
       let member = author(reply.signer, sender)
-      clients[client].support.append((member, word))
+      clients[client].requests[session]?.support.append((member, word))
     case .gotAnswer(let answer, let sender):
       let word = Word(
         epoch: answer.statement.epoch, sequence: answer.statement.sequence,
@@ -156,7 +160,7 @@ package struct CompletionChecker: Checker {
       let member = author(answer.signer, sender)
       if let index { clients[client].reads[index].support.append((member, word)) }
       let read = index.map { clients[client].reads[$0] }
-      clients[client].last = (word, read, answer.body.certification != nil)
+      clients[client].last = (word, nil, read, answer.body.certification != nil)
     case .finished(let finished): return problem(in: finished.result, of: clients[client])
     default: break
     }
@@ -171,15 +175,16 @@ package struct CompletionChecker: Checker {
   }
 
   private func problem(inSigning request: Request, after client: Client) -> String? {
-    guard client.hasCalled, let earlier = client.request, request.number <= earlier.number else {
-      return nil
-    }
+    let serial = SessionName.serial(of: request.number)
+    guard client.hasCalled, serial <= client.highestSerial else { return nil }
+    let complaint = "signs the number \(serial) after \(client.highestSerial), which may have run"
+    guard let earlier = client.requests[SessionName(request)]?.request else { return complaint }
     let hasExpired = isSaid(to: client, byQuorum: false) {
       $0.outcome == .refused(.expired) && $0.sequence >= earlier.expiry
     }
     return hasExpired && request.number == earlier.number
       && request.operations == earlier.operations
-      ? nil : "signs the number \(request.number) after \(earlier.number), which may have run"
+      ? nil : complaint
   }
 
   private func problem(in result: Result<CallOutcome, ClientError>, of client: Client) -> String? {
@@ -213,7 +218,8 @@ package struct CompletionChecker: Checker {
     // Skip the check if the epoch's members are unknown. A client may hear of an epoch before any
     // correct replica reports it.
     guard let members = memberships[last.word.epoch] else { return true }
-    let names = (last.read?.support ?? client.support).filter {
+    let support = last.read?.support ?? last.session.flatMap { client.requests[$0]?.support } ?? []
+    let names = support.filter {
       $0.word.epoch == last.word.epoch && matches($0.word)
     }.map(\.member)
     return byQuorum ? members.hasQuorum(names) : members.hasCorrectMember(names)

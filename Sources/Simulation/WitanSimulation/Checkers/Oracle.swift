@@ -25,6 +25,7 @@ package struct Oracle: Sendable {
   package private(set) var linearisability: LinearisabilityChecker
   package private(set) var completions: CompletionChecker
   private var deliveries: DeliveryChecker
+  private var settlements: SettlementChecker
   /// `claims` is nil unless the application is one of the key-value stores. `model` is nil unless
   /// it is the mixed store.
   private var claims: ClaimChecker?
@@ -62,6 +63,7 @@ package struct Oracle: Sendable {
     linearisability = LinearisabilityChecker(context)
     completions = CompletionChecker(context)
     deliveries = DeliveryChecker(context)
+    settlements = SettlementChecker(context)
     if context.simulated.isStore { claims = ClaimChecker(context) }
     if context.simulated == .mixed { model = ModelChecker(context) }
   }
@@ -133,7 +135,7 @@ package struct Oracle: Sendable {
       agreement.findings, validity.findings, state.findings, certificates.findings,
       lapses, accountability.findings, linearisability.findings,
       completions.findings, memory.findings, deliveries.findings, claims?.findings ?? Findings(),
-      model?.findings ?? Findings(),
+      model?.findings ?? Findings(), settlements.findings,
     ] + others.map(\.findings)
   }
 
@@ -148,6 +150,7 @@ package struct Oracle: Sendable {
     linearisability.context.distrust(nodes)
     completions.context.distrust(nodes)
     deliveries.context.distrust(nodes)
+    settlements.context.distrust(nodes)
     claims?.context.distrust(nodes)
     for index in others.indices { others[index].context.distrust(nodes) }
   }
@@ -201,6 +204,7 @@ package struct Oracle: Sendable {
     remember(observation)
     completions.observe(observation)
     deliveries.observe(observation)
+    settlements.observe(observation)
     claims?.observe(observation)
     model?.observe(observation)
     switch observation.event {

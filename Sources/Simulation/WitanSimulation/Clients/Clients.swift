@@ -29,20 +29,20 @@ package struct SimulatedClient: Sendable {
 /// machines.
 package struct Clients: RandomAccessCollection, Sendable {
   private var all: [SimulatedClient] = []
-  private let application: ApplicationSettings
+  private let application: Deployment
   private let genesis: Genesis
   private let scheme: SignatureScheme
   private let firstTime: Micros
   private var restarts = 0
   /// The link of each client. Clients on one link share their connections, and so have one send
-  /// window, which limits their bytes in flight.
+  /// window, which limits what they have in flight.
   private let links: [Int]
   private var windows: [Int: SendWindow<Int>] = [:]
   /// The node that forwards for each link, unless its clients call the members directly.
   var choices: [Int: NodeChoice<Int>]
 
   init(
-    _ signers: [Signer], of application: ApplicationSettings, genesis: Genesis,
+    _ signers: [Signer], of application: Deployment, genesis: Genesis,
     scheme: SignatureScheme, firstNumber: UInt64, firstTime: Micros, links: [Int],
     choices: [Int: NodeChoice<Int>]
   ) {
@@ -68,7 +68,7 @@ package struct Clients: RandomAccessCollection, Sendable {
       genesis: genesis, from: checkpoint, signer: signer, timeOfDay: Timestamp(firstTime + now),
       firstNumber: firstNumber,
       scheme: scheme)
-    return ClientEngine(of: application, quorumClient)
+    return ClientEngine(of: application.settings, quorumClient)
   }
 
   /// Replaces all engines by new ones with the same keys, as after a crash. At every other restart,
@@ -77,11 +77,7 @@ package struct Clients: RandomAccessCollection, Sendable {
     restarts += 1
     let lead: Micros = restarts.isMultiple(of: 2) ? 0 : .seconds(365 * 86_400)
     for client in indices {
-      // Cancel the latest call first. Otherwise cancelling an earlier call would make the engine
-      // send one that waits behind it.
-      for tag in all[client].engine.tags.reversed() {
-        handle(.cancel(tag: tag), at: client, on: &fabric)
-      }
+      handle(all[client].engine.cancellations, at: client, on: &fabric)
       fabric.emit(.clients, fabric.names.count + client, .clientRestarted)
       all[client].trusted = checkpoint
       // The new engine's request numbers must exceed the old one's, although a restart takes no
@@ -96,24 +92,46 @@ package struct Clients: RandomAccessCollection, Sendable {
   // MARK: Engines
 
   mutating func handle(_ event: ClientEngine.Event, at client: Int, on fabric: inout Fabric) {
-    if case .call(let call, let tag, _) = event {
+    var event = event
+    if case .call(let call, let tag, let timeout) = event {
+      let call = complete(call, of: client)
+      event = .call(call, tag: tag, timeout: timeout)
       fabric.emit(.clients, fabric.names.count + client, .called(call, tag: tag))
     }
+    if case .disconnected(let node) = event { choices[links[client]]?.switchAway(from: node) }
+    handle([event], at: client, on: &fabric)
+  }
+
+  /// Adds what an `ApplicationClient` would know about a call. Clients that call through a node stand for
+  /// those in that node's process, which have the application.
+  private func complete(_ call: ClientCall, of client: Int) -> ClientCall {
+    guard case .commands(let commands) = call.kind else { return call }
+    var call = call
+    if application.obligation == nil || choices[links[client]] != nil {
+      call.hasClaims = application.hasClaims(in: commands)
+    }
+    return call
+  }
+
+  private mutating func handle(
+    _ events: [ClientEngine.Event], at client: Int, on fabric: inout Fabric
+  ) {
     let link = links[client]
-    if case .disconnected(let node) = event { choices[link]?.switchAway(from: node) }
     windows[link, default: SendWindow()].configure(&all[client].engine, of: client)
-    pass(event, to: client, on: &fabric)
+    pass(events, to: client, on: &fabric)
     while let next = windows[link]?.next() {
-      all[next].engine.isHeldBack = false
-      pass(.timer, to: next, on: &fabric)
+      windows[link]?.giveTurn(to: &all[next].engine)
+      pass([.timer], to: next, on: &fabric)
     }
   }
 
-  private mutating func pass(_ event: ClientEngine.Event, to client: Int, on fabric: inout Fabric) {
+  private mutating func pass(
+    _ events: [ClientEngine.Event], to client: Int, on fabric: inout Fabric
+  ) {
     all[client].engine.handle(
-      event, at: Moment(fabric.now, timeOfDay: Timestamp(firstTime + fabric.now)))
+      events, at: Moment(fabric.now, timeOfDay: Timestamp(firstTime + fabric.now)))
     while let action = all[client].engine.next() { perform(action, of: client, on: &fabric) }
-    windows[links[client], default: SendWindow()].recordBytesInFlight(
+    windows[links[client], default: SendWindow()].recordInFlight(
       of: client, with: all[client].engine)
     // Schedule the timer only if it is due before the one that is already set. A timer that fires
     // too early is harmless: the engine finds nothing to do, and the timer is set again.
@@ -147,20 +165,23 @@ package struct Clients: RandomAccessCollection, Sendable {
       fabric.emit(.messages, node, .gotAnswer(answer, from: sender))
       handle(.answer(answer), at: client, on: &fabric)
     case .tunnelled(.forwarded(let frame, let member)):
-      let before = all[client].engine.waitingSince
-      onForwardedResponse(frame, of: Int(member.rawValue), at: client, on: &fabric)
-      guard all[client].engine.waitingSince != before else { return }
-      choices[links[client]]?.recordProgress(of: client, through: fabric.names[sender])
+      let reply = try? Reply(decoding: frame)
+      let session = reply?.body.session ?? 0
+      let before = all[client].engine.waitingSince(in: session)
+      onForwardedResponse(frame, reply, of: Int(member.rawValue), at: client, on: &fabric)
+      guard all[client].engine.waitingSince(in: session) != before else { return }
+      choices[links[client]]?.recordProgress(
+        of: client, session: session, through: fabric.names[sender])
     case .message, .frame, .request, .query, .tunnelled: break
     }
   }
 
   /// No connection vouches for a forwarded response, so the client checks its signature.
   private mutating func onForwardedResponse(
-    _ frame: [UInt8], of member: Int, at client: Int, on fabric: inout Fabric
+    _ frame: [UInt8], _ reply: Reply?, of member: Int, at client: Int, on fabric: inout Fabric
   ) {
     let node = fabric.names.count + client
-    if let reply = try? Reply(decoding: frame) {
+    if let reply {
       fabric.emit(.messages, node, .gotReply(reply, from: member))
       forgeReceipts(with: reply, of: client, on: &fabric)
       handle(.reply(reply), at: client, on: &fabric)
@@ -212,7 +233,8 @@ package struct Clients: RandomAccessCollection, Sendable {
     let client = node - fabric.names.count
     guard
       let forwarder = choices[links[client]]?.node(
-        for: client, waitingSince: all[client].engine.waitingSince, at: fabric.now)
+        for: client, session: call.session,
+        waitingSince: all[client].engine.waitingSince(in: call.session), at: fabric.now)
     else { return fabric.post(content, from: node, to: machines, at: fabric.now) }
     let receivers = machines.map { fabric.names[$0] }
     for machine in fabric.homes(of: forwarder) {

@@ -2,7 +2,8 @@ import Witan
 
 /// The behaviour of a hostile client.
 package enum HostileBehaviour: String, CaseIterable, Hashable, Sendable {
-  /// Signs two requests with each number, and sends them to different halves of the replicas.
+  /// Signs two requests with each number, and sends them to different halves of the replicas. It
+  /// changes between sessions, including session 0, without waiting for results.
   case equivocates
   /// Sends requests with an invalid signature: either that of another request, or an empty one.
   case signsBadly = "signs-badly"
@@ -12,9 +13,9 @@ package enum HostileBehaviour: String, CaseIterable, Hashable, Sendable {
 struct HostileClient: Sendable {
   let behaviour: HostileBehaviour
   let signer: Signer
-  var number: UInt64 = 0
+  var serial: UInt64 = 0
   /// The latest pairs of different requests that share a number, with the replies to them, by
-  /// number.
+  /// serial.
   var pairs: [UInt64: (requests: [Request], replies: [Reply])] = [:]
 
   /// The interval at which a hostile client sends requests.
@@ -23,11 +24,11 @@ struct HostileClient: Sendable {
   /// Records a reply, and builds a receipt for each of the two requests with its number. Both
   /// receipts use the same replies, those that match this one, so at most one of them is genuine.
   mutating func receipts(with reply: Reply, lineage: [EpochChange]) -> [Receipt] {
-    guard let (requests, earlier) = pairs[reply.body.number] else { return [] }
+    guard let (requests, earlier) = pairs[reply.body.serial] else { return [] }
     let body = reply.body
     let sequence = reply.statement.sequence
     let replies = earlier.filter { $0.signer != reply.signer || $0.body != body } + [reply]
-    pairs[body.number] = (requests, replies)
+    pairs[body.serial] = (requests, replies)
     let equal = replies.filter { $0.body == body && $0.statement.sequence == sequence }
     return requests.map {
       Receipt(for: $0, body.outcome, at: sequence, replies: equal, lineage: lineage)
@@ -40,26 +41,28 @@ struct HostileClient: Sendable {
   ) -> [(request: Request, receivers: Range<Int>)] {
     func request(_ value: UInt8) -> Request {
       let operation = KeyValueStore.Command.put(key: [UInt8(ascii: "r")], value: [value])
+      let session = [0, 1, Request.sessionCount - 1, 1][Int(serial % 4)]
       return Request(
-        number: number, expiry: expiry, operations: [operation.bytes], signer: signer,
+        number: Request.number(serial: serial, in: session), expiry: expiry,
+        operations: [operation.bytes], signer: signer,
         chain: chain)
     }
     switch behaviour {
     case .equivocates:
-      number += 1
+      serial += 1
       let pair = [request(1), request(2)]
-      pairs[number] = (pair, [])
-      pairs[number &- 16] = nil
+      pairs[serial] = (pair, [])
+      pairs[serial &- 16] = nil
       let middle = machines.count / 2
       let halves = [machines[..<middle], machines[middle...]]
       // A replica replies only to a request that it received. So each half also gets the request of
       // the previous pair that went to the other half.
-      let earlier = pairs[number - 1]?.requests ?? []
+      let earlier = pairs[serial - 1]?.requests ?? []
       return Array(zip(earlier.reversed(), halves)) + zip(pair, halves)
     case .signsBadly:
-      number += 1
+      serial += 1
       let honest = request(1)
-      let signature = number.isMultiple(of: 2) ? request(2).signature : Signature()
+      let signature = serial.isMultiple(of: 2) ? request(2).signature : Signature()
       let forged = Request(
         client: honest.client, number: honest.number, expiry: honest.expiry,
         operations: Array(honest.operations), signature: signature)

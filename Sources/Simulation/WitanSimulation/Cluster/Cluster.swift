@@ -64,8 +64,8 @@ package struct Cluster: Sendable {
     draw = Draw(seed: configuration.seed)
     administration = Administration(administrators)
     clients = Clients(
-      callers, of: application.settings, genesis: genesis, scheme: scheme,
-      firstNumber: configuration.successor == nil ? 1 : 1 << 62,
+      callers, of: application, genesis: genesis, scheme: scheme,
+      firstNumber: configuration.successor == nil ? 1 : 1 << 56,
       firstTime: configuration.origin.time, links: configuration.links,
       choices: configuration.nodeChoices)
     faultPlan = FaultPlan(draw: draw)

@@ -111,7 +111,7 @@ package struct ClusterRecorder: Sendable {
     case .stands(let gauges): replicas.record(gauges, by: actor)
     case .requested(let request):
       replicas.record(
-        event: .requestReceived(number: request.number, client: clients[request.client] ?? .noNode),
+        event: .requestReceived(number: request.serial, client: clients[request.client] ?? .noNode),
         by: actor)
     case .fired(let timer): replicas.record(event: .timerFired(timer: timer), by: actor)
     // These observations produce no event. Validated and executed blocks are covered by the
@@ -171,12 +171,12 @@ package struct ClusterRecorder: Sendable {
     switch event {
     case .replied(let reply):
       replicas.record(
-        event: .replySent(number: reply.body.number, client: clients[reply.body.client] ?? .noNode),
+        event: .replySent(number: reply.body.serial, client: clients[reply.body.client] ?? .noNode),
         by: actor)
     case .asked(let request):
       replicas.record(
         event: .requestSent(
-          number: request.number, operations: request.operations.count,
+          number: request.serial, operations: request.operations.count,
           isUnawaited: clients[request.client] != actor), by: actor)
     case .called(let call, _) where call.isRead:
       let kind: ReadKind = call.certifiedAfter == nil ? .fast : .certified

@@ -5,7 +5,7 @@ import Witan
 struct ReplyRules: Sendable {
   /// The last block from which the machine has sent a result.
   private(set) var repliedUpTo: SequenceNumber = 0
-  /// For each client, the last request whose result the machine has sent: its number, its block,
+  /// For each client, the last request whose result the machine has sent: its serial, its block,
   /// and the time of the reply.
   private var numbers: [PublicKey: (number: UInt64, sequence: SequenceNumber, at: Micros)] = [:]
 
@@ -34,6 +34,6 @@ struct ReplyRules: Sendable {
   mutating func record(_ reply: Reply, at now: Micros) {
     guard case .result = reply.body.outcome, reply.statement.sequence >= repliedUpTo else { return }
     repliedUpTo = reply.statement.sequence
-    numbers[reply.body.client] = (reply.body.number, repliedUpTo, now)
+    numbers[reply.body.client] = (SessionName.serial(of: reply.body.number), repliedUpTo, now)
   }
 }

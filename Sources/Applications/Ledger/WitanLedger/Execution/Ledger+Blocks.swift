@@ -109,7 +109,8 @@ extension Ledger {
 
     public static let records = Table<StateKey, Record>("r", .public)
     /// A refused operation pays nothing for the signatures that it had verified.
-    public static let settings = Settings(name: "ledger", tables: [records], sharesRequests: false)
+    public static let settings = Settings(
+      name: "ledger", tables: [records], sharesRequests: false, keepsCommandOrder: true)
 
     let founding: LedgerGenesis
     let network: Network?

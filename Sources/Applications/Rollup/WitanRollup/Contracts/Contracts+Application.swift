@@ -29,7 +29,7 @@ public struct L1: ReplicatedApplication {
     tables: [
       clock, head, treasury, registry, seed, accounts, stakes, seats, committees, blocks,
       unproven, verifications, lastProposals, publications, data, proposals,
-    ], sharesRequests: false)
+    ], sharesRequests: false, keepsCommandOrder: true)
 
   let rules: RollupRules
   let genesis: Contracts.Genesis

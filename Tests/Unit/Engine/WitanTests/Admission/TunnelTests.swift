@@ -106,6 +106,21 @@ struct TunnelTests {
     #expect(tunnel.timerDue == nil)
   }
 
+  @Test mutating func `requests that wait for the solver leave the window to plain ones`() {
+    let claims = (0..<UInt64(8)).map {
+      network.request(Request.number(serial: $0, in: 48 + Int($0)))
+    }
+    forward(claims[0])
+    for member: ReplicaID in [1, 2] {
+      #expect(respond(to: claims[0], isBusy: true, from: member) == [1])
+    }
+    let sent = (
+      claims: claims.dropFirst().count { forward($0) },
+      plain: (1...20).count { forward(network.request($0)) }
+    )
+    #expect(sent == (2, 20))
+  }
+
   @Test(arguments: [(senders: 64, sent: 16), (senders: 1, sent: 4)] as [(UInt64, Int)])
   mutating func `a collapsed window doubles for many senders, but not for one sender's backlog`(
     senders: UInt64, sent: Int

@@ -230,7 +230,7 @@ struct BudgetTests {
     var queue = CallQueue()
     let costs = [80, 80, .max, 50, 50, 1]
     for (tag, cost) in costs.enumerated() {
-      queue.add([try CBOR.encode([Warehouse.Step.spend(cost)])], tag: UInt64(tag))
+      queue.add(.init([try CBOR.encode([Warehouse.Step.spend(cost)])], tag: UInt64(tag)))
     }
     var results: [CallResult] = []
     while let request = queue.nextRequest(byteLimit: 1 << 16, at: .seconds(1)) {

@@ -85,7 +85,7 @@ struct DeploymentTests {
           let id = UInt64(commands.count)
           commands.append(
             .init(id: id, size: draw.pick([1, 30_000, 65_000]) ?? 0, fails: draw.chance(0.2)))
-          queue.add([try CBOR.encode(commands[Int(id)])], tag: id)
+          queue.add(.init([try CBOR.encode(commands[Int(id)])], tag: id))
           open.insert(id)
         }
         var request =
@@ -217,9 +217,17 @@ struct DeploymentTests {
     }
   }
 
+  @Test func `a revision can't give up the order of commands by omission`() {
+    let ordered = ApplicationSettings(name: "a", keepsCommandOrder: true)
+    let unordered = ApplicationSettings(name: "a")
+    #expect(
+      unordered.objection(toFollowing: ordered)?.contains("`keepsCommandOrder: true`") == true)
+    #expect(ordered.objection(toFollowing: unordered) == nil)
+  }
+
   @Test func `after a full reply, the next request has few calls`() {
     var queue = CallQueue()
-    for tag in UInt64(0)..<400 { queue.add([[1]], tag: tag) }
+    for tag in UInt64(0)..<400 { queue.add(.init([[1]], tag: tag)) }
     #expect(queue.nextRequest(byteLimit: .max, at: .seconds(1))?.count == 401)
     _ = queue.finish(reply: CallResult.success([]).encoded, at: 0)
     #expect(queue.nextRequest(byteLimit: .max, at: .seconds(1))?.count == 11)

@@ -59,7 +59,7 @@ struct ClientRefusalTests {
     #expect(congestions() == 1)
     client.receive(.result([7]), to: request, at: 105, from: [0, 1, 2])
     #expect(client.finished[1] == .result([7], at: 105))
-    #expect(!client.quorumClient.isCongested)
+    #expect(client.quorumClient.requests.isEmpty)
   }
 
   @Test("Equal results count together, whichever other replies were signed with them")
@@ -121,11 +121,13 @@ struct ClientRefusalTests {
         == (finals > 1 ? .failure(.refuted(reason: "no")) : .failure(.declined(reason: "no"))))
   }
 
-  @Test("There is one request at a time")
+  @Test("There is one request at a time in each session")
   func queue() throws {
     var client = try ClientHarness.submitting(after: 1)
     client.handle(.submit(tag: 2, operations: [[2]]))
     #expect(client.finished == [2: .failure(.notSent(.queueFull))] && client.request == nil)
+    client.handle(.submit(tag: 3, operations: [[2]], session: 5))
+    #expect(client.request?.number == 5 << 58 + 3)
   }
 
   @Test("Empty and oversized submissions are refused")

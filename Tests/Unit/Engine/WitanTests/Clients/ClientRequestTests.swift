@@ -297,7 +297,8 @@ struct ClientRequestTests {
     let network = try Network(4)
     var client = ClientHarness(network)
     client.quorumClient = QuorumClient(
-      genesis: network.genesis, signer: network.client(), timeOfDay: 0, firstNumber: .max - 1,
+      genesis: network.genesis, signer: network.client(), timeOfDay: 0,
+      firstNumber: Request.largestSerial - 1,
       scheme: network.scheme)
     client.handle(.submit(tag: 1, operations: [[1]]))
     client.receive(.refused(.expired), to: client.request, at: 10, from: network.ids)

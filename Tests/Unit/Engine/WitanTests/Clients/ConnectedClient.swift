@@ -17,10 +17,13 @@ struct ConnectedClient {
   }
 
   /// A client whose clock is ahead of the replicas' by `lead`.
-  init(of cluster: ManualCluster, lead: Micros = 0) {
+  init(
+    of cluster: ManualCluster, lead: Micros = 0,
+    settings: ApplicationSettings = KeyValueStore.settings
+  ) {
     self.cluster = cluster
     engine = ClientEngine(
-      of: KeyValueStore.settings, genesis: cluster.genesis, signer: cluster.client(),
+      of: settings, genesis: cluster.genesis, signer: cluster.client(),
       timeOfDay: Timestamp(cluster.now + lead), scheme: cluster.scheme)
   }
 

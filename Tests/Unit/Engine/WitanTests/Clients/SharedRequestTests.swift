@@ -18,7 +18,9 @@ struct SharedRequestTests {
   private func busyClient(size: Int, _ adjust: (inout Parameters) -> Void) throws
     -> ConnectedClient
   {
-    var client = try ConnectedClient(adjust)
+    var client = ConnectedClient(
+      of: try ManualCluster(4, adjust),
+      settings: ApplicationSettings(name: "store", keepsCommandOrder: true))
     for tag in UInt64(1)...3 { try client.handle(swap(tag, size: size)) }
     try client.wait(for: 1)
     client.cluster.elapse(.milliseconds(100))
@@ -26,7 +28,7 @@ struct SharedRequestTests {
     return client
   }
 
-  @Test func `calls run once and in order, although requests are lost or end early`() {
+  @Test func `calls run once and in the declared order, although requests are lost or end early`() {
     property(cases: 60) { draw in
       // Three of the longer values fill a reply, and a small budget ends a request early.
       let size = draw.pick([1, 200, 20_000]) ?? 1

@@ -56,7 +56,7 @@ struct BookkeepingTests {
           try expect(open.starts(with: ended))
           open.removeFirst(ended.count)
         default:
-          queue.add([[1]], tag: tag, isAlone: draw.chance(0.2))
+          queue.add(.init([[1]], tag: tag, isAlone: draw.chance(0.2)))
           open.append(tag)
         }
         #expect(queue.oldest == open.first && queue.count == open.count)
@@ -70,7 +70,9 @@ struct BookkeepingTests {
       var queue = CallQueue(firstLimit: 16)
       var sizes: [Int] = []
       for round in UInt64(0)..<6 {
-        for tag in 100 * round..<100 * round + 100 { queue.add([[1]], tag: tag, timeout: timeout) }
+        for tag in 100 * round..<100 * round + 100 {
+          queue.add(.init([[1]], tag: tag, timeout: timeout))
+        }
         _ = queue.nextRequest(byteLimit: 1 << 20, at: (timeout + .seconds(1)) * round)
         sizes.append(queue.sentTags.count)
         _ = queue.finish(reply: nil, at: (timeout + .seconds(1)) * round + timeout)

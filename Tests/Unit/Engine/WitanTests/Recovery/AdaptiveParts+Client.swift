@@ -12,19 +12,14 @@ struct ClientTimeouts: AdaptivePart {
   private var pacing = ClientPacing(ClientSettings())
   private var now: Micros = 0
 
-  private mutating func send(isProbe: Bool) -> Micros {
-    pacing.recordSent(isProbe: isProbe, heard: 0, areRepliesDue: false, at: now)
-  }
-
   private mutating func call(isProbe: Bool, repetitions: Int, span: Micros) {
-    pacing.resetBackoff()
+    var attempts = ClientPacing.Attempts(sentAt: now)
     for _ in 0..<repetitions {
-      now = now + send(isProbe: isProbe)
-      pacing.recordTimeout(heard: 0)
+      now = now + pacing.wait(after: attempts, isProbe: isProbe, areRepliesDue: false, at: now)
+      attempts.recordTimeout(heard: 0)
     }
-    _ = send(isProbe: isProbe)
     now = now + span
-    pacing.recordResponseTime(isProbe: isProbe, at: now)
+    pacing.recordResponseTime(of: attempts, isProbe: isProbe, at: now)
   }
 
   mutating func disturb(_ draw: inout Draw) {
@@ -38,10 +33,9 @@ struct ClientTimeouts: AdaptivePart {
   }
 
   var abnormality: String? {
-    var next = self
-    next.pacing.resetBackoff()
-    let patience = next.send(isProbe: false)
-    let afterLoss = next.pacing.waitAfterLoss
+    let attempts = ClientPacing.Attempts(sentAt: now)
+    let patience = pacing.wait(after: attempts, isProbe: false, areRepliesDue: false, at: now)
+    let afterLoss = pacing.waitAfterLoss(in: attempts)
     let isNormal =
       patience == AdmissionLimits.requestRepetition
       && (Micros.milliseconds(190)...Micros.milliseconds(400)).contains(afterLoss)
@@ -99,7 +93,7 @@ struct RequestSize: AdaptivePart {
   private mutating func request(span: Micros, percentAnswered: Int) {
     while queue.count < 200 {
       tag += 1
-      queue.add([[UInt8](repeating: 1, count: 200)], tag: tag, timeout: .seconds(30))
+      queue.add(.init([[UInt8](repeating: 1, count: 200)], tag: tag, timeout: .seconds(30)))
     }
     now = now + .seconds(1)
     _ = queue.nextRequest(byteLimit: 1 << 20, at: now)

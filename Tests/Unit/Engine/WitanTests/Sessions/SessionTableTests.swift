@@ -97,7 +97,7 @@ struct SessionTableTests {
     #expect(execute(network.request(.max), at: 1, in: &table) == .run)
     #expect(
       execute(network.request(.max), at: 2, in: &table) == .repeated(.result([255]), at: 1))
-    #expect(execute(network.request(0), at: 2, in: &table) == .refused(.stale))
+    #expect(execute(network.request(63 << 58), at: 2, in: &table) == .refused(.stale))
     #expect(execute(network.request(.max - 1), at: 2, in: &table) == .refused(.stale))
   }
 
@@ -109,6 +109,52 @@ struct SessionTableTests {
     execute(first, at: 1, in: &table)
     #expect(execute(second, at: 2, in: &table) == .refused(.stale))
     #expect(execute(first, at: 2, in: &table) == .repeated(.result([3]), at: 1))
+  }
+
+  // MARK: Several sessions
+
+  private func request(_ serial: UInt64, in session: Int, expiry: SequenceNumber = 100) -> Request {
+    network.request(Request.number(serial: serial, in: session), expiry: expiry)
+  }
+
+  @Test func `a request supersedes those of its own session, and one in session 0 those of all`() {
+    var table = table()
+    #expect(execute(request(7, in: 1), at: 1, in: &table) == .run)
+    #expect(table.treatment(of: request(6, in: 1), at: 2) == .refused(.stale))
+    #expect(execute(request(5, in: 0), at: 2, in: &table) == .run)
+    #expect(table.treatment(of: request(5, in: 63), at: 3) == .refused(.stale))
+    #expect(execute(request(6, in: 63), at: 3, in: &table) == .run)
+    #expect(table.lastSerial(of: network.client().publicKey) == 7)
+    #expect(execute(request(8, in: 0), at: 4, in: &table) == .run)
+    #expect(table.treatment(of: request(7, in: 1), at: 5) == .repeated(.result([7]), at: 1))
+  }
+
+  @Test func `a superseded request stays so if only session 0 is evicted`() {
+    var table = table(sessions: 1)
+    execute(request(2, in: 1), at: 1, in: &table)
+    execute(request(9, in: 0), at: 2, in: &table)
+    execute(request(10, in: 2), at: 3, in: &table)
+    // Only a hostile client sends this, which keeps session 1 and its low floor in the table.
+    table.record(request(3, in: 1), outcome: .result([]), at: 4)
+    #expect(execute(request(4, in: 1), at: 20, in: &table) == .refused(.stale))
+    #expect(table.count == 1 && table.lastSerial(of: network.client().publicKey) == 10)
+  }
+
+  @Test
+  func `a busy key keeps no idle sessions in a full table, and an evicted one leaves nothing`()
+    throws
+  {
+    var table = table(sessions: 1)
+    for session in 0..<Request.sessionCount {
+      execute(request(UInt64(1 + session), in: session), at: 1, in: &table)
+    }
+    #expect(execute(request(70, in: 5, expiry: 120), at: 10, in: &table) == .run)
+    #expect(table.count <= 2)
+    execute(network.request(1, client: 1, expiry: 140), at: 20, in: &table)
+    table.evict(at: 21)
+    var summaries = table.state.entries(withPrefix: SystemKey.sessionSummary.bytes)
+    let summary = try summaries.nextKey()
+    #expect(table.count == 1 && summary == nil)
   }
 
   // MARK: Expiry
@@ -192,7 +238,8 @@ struct SessionTableTests {
         request = old
       } else {
         request = network.request(
-          draw.choice(upTo: 9), client: draw.choice(upTo: 7),
+          Request.number(serial: draw.choice(upTo: 9), in: draw.pick([0, 0, 1, 63]) ?? 0),
+          client: draw.choice(upTo: 7),
           expiry: sequence.advanced(by: 15 + draw.choice(upTo: 17)), operations: [step.encoded])
         sent.append(request)
       }

@@ -41,7 +41,7 @@ struct MemoryBoundTests {
   @Test func `the bound follows the members and the parameters`() throws {
     let usual = try bound().bytes
     let mebibytes = ((try bound(members: 5).bytes - usual - 1) >> 20) + 1
-    #expect(mebibytes == 28)
+    #expect(mebibytes == 29)
     #expect(try bound { $0.window *= 2 }.bytes > usual + (128 << 20))
     #expect(try bound { $0.blockBudget *= 2 }.bytes > usual)
   }
