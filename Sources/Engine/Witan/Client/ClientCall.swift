@@ -17,6 +17,8 @@ public struct ClientCall: Hashable, Sendable {
   package var needsReceipt = false
   /// Whether the commands have claims. Nil if the caller can't tell, because it lacks the application.
   package var hasClaims: Bool?
+  /// For a range or a query of the latest state, the node that may answer alone: see `OwnNodeReads`.
+  package var ownNode: OwnNode?
 
   package init(_ kind: Kind) { self.kind = kind }
 

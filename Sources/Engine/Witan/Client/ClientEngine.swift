@@ -10,7 +10,7 @@
 //    `ClientSettings`.
 // 2. The protocol: `QuorumClient` (states and overview), `QuorumClient+Interface` (inputs and
 //    effects), `QuorumClient+Requests` (writes), `QuorumClient+Reads` (reads and epoch changes),
-//    `ReadStrategy` (which kind of read to try next).
+//    `OwnNodeReads` (reads from a trusted node), `ReadStrategy` (which kind of read to try next).
 // 3. Counting the members' responses: `MemberTally` (one vote for each member), `ReplyTally`
 //    (replies to a request), `Attestations` (answers from checkpoints), `ReportedProgress` (the
 //    network's latest block).
@@ -364,6 +364,7 @@ public struct ClientEngine: Sendable {
   /// Packs the waiting row reads into one fast read, and the waiting calls into requests, and sends as
   /// many of them as may be in flight.
   private mutating func sendBatchedCalls() {
+    if let due = quorumClient.ownNodeReads.timerDue, due <= now.uptime { feed(.timer) }
     if let operations = rows.nextRequest(byteLimit: 32 << 10, at: now.uptime) {
       feed(.read(tag: Self.rowsTag, question: Reading.question(for: operations), .fast()))
     }
@@ -394,6 +395,8 @@ public struct ClientEngine: Sendable {
       let operation = Request.operation(reading: key, in: quorumClient.light.epoch)
       requests.add([operation], tag: tag, isAlone: !sharesRequests)
     case (.barrier, _, _): requests.add([ReadStrategy.barrier], tag: tag, isAlone: !sharesRequests)
+    case (.ownNode(let node), _, let reading?):
+      startRead(reading.question, .ownNode(node), for: tag)
     case (.fast, .governance, _): startRead(Governance.question, .fast(.sameAnswer), for: tag)
     case (.fast, _, let reading?): startRead(reading.question, .fast(), for: tag)
     case (.certified(let block), .row(let key), _):

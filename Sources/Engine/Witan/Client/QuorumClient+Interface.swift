@@ -30,6 +30,8 @@ extension QuorumClient {
     /// Equal answers of a quorum, from one certified state at block `since` or later. The read ends
     /// unanswered if members with more than f voting power refuse it.
     case attested(since: SequenceNumber)
+    /// Linearisable if the node is correct: its answer, from a state whose block a quorum confirms.
+    case ownNode(OwnNode)
   }
 
   /// The condition under which two members' answers to a fast read count as equal.

@@ -55,7 +55,7 @@ extension QuorumClient {
   mutating func beginRead(
     _ read: Read, tag: UInt64, question: [UInt8], into effects: inout [Effect]
   ) {
-    if let objection = objection(toQuestion: question) {
+    if let objection = objection(to: read, asking: question) {
       effects.append(.finished(tag: tag, .failure(.notSent(objection))))
       return
     }
@@ -83,12 +83,16 @@ extension QuorumClient {
         PendingRead(
           tag: tag, query: makeQuery(.certified(since: since), question), kind: .certified))
       askNextMemberOrGiveUp(at: reads.count - 1, into: &effects)
+    case .ownNode(let node) where members.seat(of: node.id) == nil:
+      effects.append(.finished(tag: tag, .failure(.unanswered(nil))))
+    case .ownNode(let node): ownNodeReads.begin(question, at: node, tag: tag, now: now)
     }
   }
 
-  private func objection(toQuestion question: [UInt8]) -> ClientError.Objection? {
+  private func objection(to read: Read, asking question: [UInt8]) -> ClientError.Objection? {
     guard question.count <= Bounds.queryBytes else { return .tooLarge }
-
+    // These reads limit their own queries.
+    if case .ownNode = read { return nil }
     let own = reads.contains { $0.isLineage } ? 1 : 0
     return reads.count - own < options.readLimit ? nil : .queueFull
   }
@@ -131,6 +135,7 @@ extension QuorumClient {
   }
 
   mutating func abandonReads(_ tag: UInt64, into effects: inout [Effect]) {
+    if ownNodeReads.remove(tag) { effects.append(.finished(tag: tag, .failure(.unanswered(nil)))) }
     for index in reads.indices.reversed() where reads[index].tag == tag && !reads[index].isLineage {
       giveUp(readAt: index, into: &effects)
     }
@@ -140,6 +145,11 @@ extension QuorumClient {
 
   mutating func onAnswer(_ answer: Answer, into effects: inout [Effect]) {
     guard answer.body.client == signer.publicKey else { return }
+    if ownNodeReads.awaits(answer.body.query) {
+      let seat = admitAnswer(answer, into: &effects)
+      ownNodeReads.record(answer, of: seat, among: members)
+      return advanceOwnNodeReads(into: &effects)
+    }
     guard let index = reads.firstIndex(where: { $0.query.digest == answer.body.query }) else {
       // The read has already ended, but its answer may still reveal a change of members, so follow
       // its lineage. If the network has become slower, all answers arrive late like this. The
@@ -268,6 +278,27 @@ extension QuorumClient {
   /// Ends a read without an answer.
   mutating func giveUp(readAt index: Int, into effects: inout [Effect]) {
     finish(readAt: index, .failure(.unanswered(reads[index].refusal)), into: &effects)
+  }
+
+  // MARK: Reads from the own node
+
+  mutating func advanceOwnNodeReads(into effects: inout [Effect]) {
+    var own = exchange(&ownNodeReads, with: OwnNodeReads(among: members))
+    let actions = own.advance(among: members, at: now) { makeQuery(.fast, $0) }
+    ownNodeReads = own
+    for action in actions {
+      switch action {
+      case .askAll(let query): effects.append(.askAll(query))
+      case .ask(let query, let node): effects.append(.ask(query, node))
+      case .finish(let tag, _, nil): effects.append(.finished(tag: tag, .failure(.unanswered(nil))))
+      case .finish(let tag, let began, let answer?):
+        executed.raise(to: answer.block)
+        confirmedAt = now
+        renewTrustingPeriod(askedAt: began)
+        effects.append(
+          .finished(tag: tag, .success(Success(bytes: answer.bytes, block: answer.block))))
+      }
+    }
   }
 
   // MARK: Attested reads

@@ -82,6 +82,7 @@ package struct QuorumClient: Sendable {
 
   // Reads.
   var reads: [PendingRead] = []
+  var ownNodeReads: OwnNodeReads
   var queryNumber: UInt64
   /// The members that recently answered a certified read late, or not at all.
   var slowMembers: Set<ReplicaID> = []
@@ -121,22 +122,26 @@ package struct QuorumClient: Sendable {
     // client with this key, an old answer could be replayed for it.
     queryNumber = serial - 1
     executed = ReportedProgress(peers: members.count)
+    ownNodeReads = OwnNodeReads(among: members)
   }
 
   /// The number of bundles and reads in progress.
-  package var unfinished: Int { reads.count + requests.count }
+  package var unfinished: Int { tags.count }
 
   /// Skips the serials that another client with this key may have used in the meantime.
   package mutating func skipSerials(below next: UInt64) { serial = max(serial, next) }
 
   /// The tags of the bundles and the reads in progress.
-  package var tags: [UInt64] { reads.map(\.tag) + requests.map(\.bundle.tag) }
+  package var tags: [UInt64] { reads.map(\.tag) + ownNodeReads.tags + requests.map(\.bundle.tag) }
 
   /// The time at which the next request or probe is sent again.
   var repeatsAt: Micros? { requests.reduce(nil) { min($0 ?? $1.repeatsAt, $1.repeatsAt) } }
 
   /// The time of the next timeout.
-  package var timerDue: Micros? { reads.reduce(repeatsAt) { min($0 ?? $1.deadline, $1.deadline) } }
+  package var timerDue: Micros? {
+    let first = reads.reduce(repeatsAt) { min($0 ?? $1.deadline, $1.deadline) }
+    return ownNodeReads.timerDue.map { min($0, first ?? $0) } ?? first
+  }
 
   /// Handles an input, and appends the resulting effects. `now` is a monotonic clock. It also
   /// measures the trusting period, and should therefore continue while the machine sleeps.
@@ -172,6 +177,7 @@ package struct QuorumClient: Sendable {
   }
 
   private mutating func handleTimeouts(into effects: inout [Effect]) {
+    if ownNodeReads.timerDue != nil { advanceOwnNodeReads(into: &effects) }
     for late in reads where late.deadline <= now {
       guard let index = reads.firstIndex(where: { $0.query.number == late.query.number }) else {
         continue
@@ -224,6 +230,9 @@ package struct QuorumClient: Sendable {
     }
     for index in reads.indices.reversed() where reads[index].needsQuorum {
       giveUp(readAt: index, into: &effects)
+    }
+    for tag in exchange(&ownNodeReads, with: OwnNodeReads(among: members)).tags {
+      effects.append(.finished(tag: tag, .failure(.unanswered(nil))))
     }
     for index in requests.indices {
       if let request = requests[index].tally?.request {

@@ -10,6 +10,8 @@
 /// governance       fast read                           from the beginning
 /// ```
 ///
+/// If the caller trusts its own node, "anything latest" begins with a read from there.
+///
 /// A fast read needs equal answers of a quorum, and fails while the replicas are at different
 /// blocks. One correct replica that is kept behind can prevent it, but can't prevent a request.
 /// Replicas read only single small rows in requests. Other reads send a request as a *barrier*: its
@@ -18,6 +20,7 @@
 struct ReadStrategy: Sendable {
   enum Attempt: Equatable, Sendable {
     case sharedFast, inRequest, fast, barrier
+    case ownNode(OwnNode)
     case certified(since: SequenceNumber)
     case pause
   }
@@ -31,6 +34,8 @@ struct ReadStrategy: Sendable {
   private var least: SequenceNumber?
   /// Whether the caller wants a certified state, and not the latest one.
   private let isProved: Bool
+  /// The node to ask first. Nil once it has been asked.
+  private var ownNode: OwnNode?
   private(set) var attempt = Attempt.pause
   /// How often a failed fast read is still repeated before the read sends a barrier request.
   /// Repeating is worthwhile: under load, replicas differ only for a moment after each block, while
@@ -41,11 +46,14 @@ struct ReadStrategy: Sendable {
     self.call = call
     least = call.certifiedAfter
     isProved = least != nil
+    if case .read(_, certifiedAfter: nil) = call.kind { ownNode = call.ownNode }
   }
 
   /// Moves on after a pause or a failed attempt.
   mutating func advance() {
     switch attempt {
+    case .pause where ownNode != nil: attempt = ownNode.take().map(Attempt.ownNode) ?? .fast
+    case .ownNode: attempt = .fast
     case .pause:
       attempt =
         if case .row = call.kind { .sharedFast } else {

@@ -43,10 +43,19 @@ extension Node {
       over: route(in: .organisation), deployment: application, log: configuration.log)
   }
 
+  private var forwardsForItself: Bool {
+    configuration.sources.isEmpty || configuration.transport != nil
+  }
+
+  /// The ID under which this node's clients reach this very node, while it is a member that is up to date.
+  package var ownMember: ReplicaID? {
+    forwardsForItself && isUpToDate && !status.isFollower ? identity : nil
+  }
+
   /// The way from clients in this process to the members. A follower has no connections to them, so
   /// its clients are like any outside ones.
   package func route(in lane: Tunnel.Lane) -> ClientRoute {
-    if configuration.sources.isEmpty || configuration.transport != nil {
+    if forwardsForItself {
       return .local(localConnections.open(to: identity, in: lane, through: mailbox))
     }
     guard configuration.callsThrough.isEmpty else {

@@ -26,8 +26,8 @@ struct DoorBacklog: Sendable {
   let longestWait: Micros
 }
 
-/// Serves an application's API to the node's own organisation. The node signs the calls, and
-/// verifies their results, as any client does.
+/// Serves an application's API to the node's own organisation. The node signs the commands, and
+/// verifies their results, as any client does. It answers reads from its own state.
 final class Door<App: ReplicatedApplication>: AnyDoor {
   private typealias Outcome = Result<JSON, RPCError>
 
@@ -37,6 +37,8 @@ final class Door<App: ReplicatedApplication>: AnyDoor {
     let tickets: Mutex<TicketBook<Task<Outcome, Never>>>
     /// A block that the network is known to have reached.
     let knownBlock = Mutex<SequenceNumber>(0)
+    /// Computes the answers that this node gives alone, which may take too long for the cooperative pool.
+    let reader = SerialThread()
     let client = Mutex<(client: ApplicationClient<App>, since: Micros)?>(nil)
 
     init(_ key: Ed25519.SecretKey, ticketBytes: Int) {
@@ -49,6 +51,7 @@ final class Door<App: ReplicatedApplication>: AnyDoor {
   private let node: Node<App>
   private let methods = DoorMethods<App>()
   private let users: [User]
+  private let nonce = UInt64.random(in: 0 ... .max)
   /// The users by the digests of their headers. The time of a look-up reveals nothing about a token.
   private let tokens: [Digest: Int]
 
@@ -115,15 +118,25 @@ final class Door<App: ReplicatedApplication>: AnyDoor {
       } onCancel: {
         task.cancel()
       }.get()
-    case .ask(let call): return try await read(for: user) { try await ask(call, with: $0) }
-    case .read(let table, let range):
+    case .ask(let query, let block):
       return try await read(for: user) { client in
-        let outcome = try await client.perform(.read(range, limit: 1))
+        let outcome = try await answer(query, after: block, for: user, with: client)
+        let answers = try Self.values(in: outcome, of: App.Answer.self)
+        return ["answer": answers[0], "block": .count(outcome.block.rawValue)]
+      }
+    case .read(let table, let range, let block):
+      return try await read(for: user) { client in
+        let outcome = try await answer(
+          .rows(range: range, limit: 1), after: block, for: user, with: client)
         let row = table.rows(in: try outcome.value(or: Never.self)).first
         return ["value": row?.value ?? .null, "block": .count(outcome.block.rawValue)]
       }
-    case .list(let table, let range, let count):
-      return try await read(for: user) { try await list(range, of: table, count: count, with: $0) }
+    case .list(let table, let range, let count, let block):
+      return try await read(for: user) { client in
+        let outcome = try await answer(
+          .rows(range: range, limit: count), after: block, for: user, with: client)
+        return try Self.page(of: table, in: range, from: outcome)
+      }
     case .merkleProof(let range, let count):
       return try await read(for: user) { client in
         [
@@ -248,16 +261,45 @@ final class Door<App: ReplicatedApplication>: AnyDoor {
     try await withClient(of: user, isRead: true, body).get()
   }
 
-  private func ask(_ call: ClientCall, with client: ApplicationClient<App>) async throws -> JSON {
-    let outcome = try await client.perform(call)
-    let answers = try Self.values(in: outcome, of: App.Answer.self)
-    return ["answer": answers[0], "block": .count(outcome.block.rawValue)]
+  /// Without a block, the answer is linearisable.
+  private func answer(
+    _ reading: Reading, after block: SequenceNumber?, for user: User,
+    with client: ApplicationClient<App>
+  ) async throws -> CallOutcome {
+    guard let block else {
+      var call = ClientCall(.read(reading, certifiedAfter: nil))
+      call.ownNode = node.ownMember.map { OwnNode($0, nonce: nonce) }
+      return try await client.perform(call)
+    }
+    let deadline = SystemClock.uptime + DoorLimits.blockWait
+    // The block is usually a moment away.
+    var pause = Duration.milliseconds(1)
+    while SystemClock.uptime < deadline {
+      if node.status.executed >= block,
+        let outcome = try await ownAnswer(reading, for: user, isCertified: false),
+        outcome.block >= block
+      {
+        return outcome
+      }
+      try await Task.sleep(for: pause)
+      pause = min(pause * 2, .milliseconds(50))
+    }
+    throw RPCError.unavailable(
+      "this node has no state from block \(block) on; it has executed block \(node.status.executed)"
+    )
   }
 
-  private func list(
-    _ range: RowRange, of table: TableLayout, count: Int, with client: ApplicationClient<App>
-  ) async throws -> JSON {
-    let outcome = try await client.perform(.read(range, limit: count))
+  private func ownAnswer(_ reading: Reading, for user: User, isCertified: Bool) async throws
+    -> CallOutcome?
+  {
+    try await withTaskExecutorPreference(user.reader) {
+      try await node.answer(reading, for: user.key.publicKey, isCertified: isCertified)
+    }
+  }
+
+  private static func page(of table: TableLayout, in range: RowRange, from outcome: CallOutcome)
+    throws -> JSON
+  {
     let list: RowList = try outcome.value(or: Never.self)
     return [
       "rows": .array(table.rows(in: list).map { ["key": $0.key, "value": $0.value] }),
@@ -266,12 +308,14 @@ final class Door<App: ReplicatedApplication>: AnyDoor {
     ]
   }
 
+  // MARK: Events
+
   /// A read after a cursor waits until the cursor's block is certified. With a cursor of another
-  /// network, that would take the client's whole timeout, and look like an outage.
+  /// network, that would never happen, and the consumer wouldn't learn why.
   private func requireReached(
     _ block: SequenceNumber, for user: User, with client: ApplicationClient<App>
   ) async throws {
-    guard block > user.knownBlock.withLock({ $0 }) else { return }
+    guard block > max(node.status.executed, user.knownBlock.withLock { $0 }) else { return }
     let latest = try await client.perform(.barrier).block
     user.knownBlock.withLock { $0 = max($0, latest) }
     if block > latest { throw AbortError.unknownCursor }
@@ -280,11 +324,26 @@ final class Door<App: ReplicatedApplication>: AnyDoor {
   private func events(
     after cursor: EventCursor?, wait: Duration, for user: User, with client: ApplicationClient<App>
   ) async throws -> JSON {
-    var batch = try await client.eventBatch(after: cursor)
-    if batch.events.isEmpty, batch.cursor >= batch.latest, wait > .zero {
-      batch = try await nextEvents(after: batch.cursor, wait: wait, with: client) ?? batch
+    var batch: (events: [Emitted<App.Event>], cursor: EventCursor, isAtEnd: Bool)
+    // A node that gets no more blocks would never see an event, so it asks the members.
+    let own =
+      node.isUpToDate
+      ? try await ownAnswer(.events(after: cursor), for: user, isCertified: true) : nil
+    if let own, let cursor, own.block < cursor.block {
+      batch = ([], cursor, true)
+    } else {
+      let first: EventBatch<App.Event> =
+        if let own { try own.value(or: Never.self) } else {
+          try await client.eventBatch(after: cursor)
+        }
+      batch = (first.events, first.cursor, first.cursor >= first.latest)
     }
-    user.knownBlock.withLock { [batch] in $0 = max($0, batch.cursor.block) }
+    if batch.events.isEmpty, batch.isAtEnd, wait > .zero,
+      let next = try await nextEvents(after: batch.cursor, wait: wait, for: user, with: client)
+    {
+      batch = (next.events, next.cursor, next.cursor >= next.latest)
+    }
+    user.knownBlock.withLock { [block = batch.cursor.block] in $0 = max($0, block) }
     let events = try batch.events.map { emitted -> JSON in
       [
         "cursor": "\(emitted.cursor)", "time": .unsigned(emitted.time.rawValue),
@@ -296,11 +355,15 @@ final class Door<App: ReplicatedApplication>: AnyDoor {
 
   /// Returns nil if there are no events within the time.
   private func nextEvents(
-    after cursor: EventCursor, wait: Duration, with client: ApplicationClient<App>
+    after cursor: EventCursor, wait: Duration, for user: User, with client: ApplicationClient<App>
   ) async throws -> EventBatch<App.Event>? {
     try await withThrowingTaskGroup(of: EventBatch<App.Event>?.self) { group in
-      group.addTask {
-        try await client.perform(.events(after: cursor)).value(or: Never.self) as EventBatch
+      group.addTask(executorPreference: user.reader) { [node] in
+        if let own = try await node.nextEvents(after: cursor, for: user.key.publicKey) {
+          return own
+        }
+        return try await client.perform(.events(after: cursor)).value(or: Never.self)
+          as EventBatch<App.Event>
       }
       group.addTask {
         try await Task.sleep(for: wait)

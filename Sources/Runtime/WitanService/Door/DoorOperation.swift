@@ -6,9 +6,10 @@ package enum DoorOperation: Sendable {
   case getKey
   case getTickets(count: Int)
   case submit(ClientCall, isTransaction: Bool, ticket: String?)
-  case ask(ClientCall)
-  case read(TableLayout, RowRange)
-  case list(TableLayout, RowRange, count: Int)
+  /// With a block, this node answers alone once it has executed that block.
+  case ask(Reading, block: SequenceNumber?)
+  case read(TableLayout, RowRange, block: SequenceNumber?)
+  case list(TableLayout, RowRange, count: Int, block: SequenceNumber?)
   case merkleProof(RowRange, count: Int)
   case getEvents(after: EventCursor?, wait: Duration)
 }
@@ -111,12 +112,19 @@ package struct DoorMethods<App: ReplicatedApplication>: Sendable {
   // MARK: Reads
 
   private mutating func addReads() {
+    let block = RPCMethod.Parameter(
+      "block", .count, default: .null,
+      "answer from this node once it has executed this block; may miss other callers' latest writes"
+    )
     if App.Query.self != Never.self {
       add(
         "app_ask", "The application's answer to a query.",
-        [.init("query", .reference("query"), "the query")],
+        [.init("query", .reference("query"), "the query"), block],
         returns: ["answer": .reference("answer"), "block": .count], errors: [.refused]
-      ) { .ask(try .ask($0["query"].decode(App.Query.self, named: "the query"))) }
+      ) { arguments in
+        let query = try arguments["query"].decode(App.Query.self, named: "the query")
+        return .ask(.query(bytes: try CBOR.encode(query)), block: arguments.block)
+      }
     }
     let names = App.settings.tables.map(\.name)
     guard !names.isEmpty else { return }
@@ -128,12 +136,13 @@ package struct DoorMethods<App: ReplicatedApplication>: Sendable {
         table,
         .init(
           "key", anyTable("key"), default: .null, "the row's key, unless the table is one row"),
+        block,
       ], returns: ["value": anyTable("value", or: ["type": "null"]), "block": .count]
     ) { arguments in
       let table = try Self.table(arguments)
       let isSingle = table.keyType == Done.self && arguments["key"] == .null
       let key = try table.prefix + Self.bytes(of: isSingle ? [:] : arguments["key"], table.keyType)
-      return .read(table, RowRange(start: key, end: key + [0]))
+      return .read(table, RowRange(start: key, end: key + [0]), block: arguments.block)
     }
     let range: [RPCMethod.Parameter] = [
       table,
@@ -150,9 +159,10 @@ package struct DoorMethods<App: ReplicatedApplication>: Sendable {
       "anyOf": .array(names.map { Schema.reference("row of \($0)").json })
     ])
     add(
-      "app_list", "A page of rows in order. Its cursor is null if there are no more.", range,
+      "app_list", "A page of rows in order. Its cursor is null if there are no more.",
+      range + [block],
       returns: ["rows": [row], "cursor": .optional(.text), "block": .count]
-    ) { .list(try Self.table($0), try Self.range($0), count: $0.count("count")) }
+    ) { .list(try Self.table($0), try Self.range($0), count: $0.count("count"), block: $0.block) }
     add(
       "app_merkleProof",
       "A Merkle proof of a page of public rows, which anyone can verify with the genesis.",
@@ -189,6 +199,8 @@ package struct DoorMethods<App: ReplicatedApplication>: Sendable {
 }
 
 extension RPCMethod.Arguments {
+  fileprivate var block: SequenceNumber? { self["block"].unsigned.map { SequenceNumber($0) } }
+
   fileprivate func cursor<Cursor: LosslessStringConvertible>(_ name: String) throws -> Cursor? {
     guard let text = self[name].string else { return nil }
     guard let cursor = Cursor(text) else {

@@ -1,4 +1,5 @@
 import Synchronization
+import Witan
 import WitanNode
 
 /// Each key gets an equal part of these limits, except for `answerBytes`. A flood with one token
@@ -17,6 +18,8 @@ enum DoorLimits {
   static let threads = 256
   /// The size of responses after which the rest of a batch is refused.
   static let answerBytes = 128 << 10
+  /// The time for which a read waits for the block that it names.
+  static let blockWait = Micros.seconds(10)
   /// The memory for the outcomes of tickets.
   static let ticketBytes = 64 << 20
 }

@@ -9,6 +9,7 @@ import Witan
 /// -----------------------------------  ------------------------------------------------
 /// returns the result of a request      a quorum
 /// returns a read                       a quorum, or one with a Merkle proof
+/// returns its own node's answer        see `OwnNodeReports`
 /// reports "declined" or "forbidden"    a quorum
 /// reports "superseded"                 f + 1, that the number has run
 /// signs a number again                 f + 1, that the first request has expired
@@ -30,6 +31,8 @@ package struct CompletionChecker: Checker {
     /// For each machine, the last block for which it had sent results when the read began. Its
     /// answer to a fast read must not come from an older state.
     let replied: [SequenceNumber]
+    /// The number of the client's earlier queries.
+    let position: Int
     var support: Support = []
   }
 
@@ -38,6 +41,7 @@ package struct CompletionChecker: Checker {
     var requests: [SessionName: (request: Request, support: Support)] = [:]
     var highestSerial: UInt64 = 0
     var reads: [Read] = []
+    var reports = OwnNodeReports()
     /// The last reply or answer that the client received. If a call completes, this must be the
     /// statement that enough members support.
     var last: (word: Word, session: SessionName?, read: Read?, hasProof: Bool)?
@@ -124,7 +128,9 @@ package struct CompletionChecker: Checker {
 
   private mutating func observe(_ event: Observation.Event, client: Int) -> String? {
     switch event {
-    case .called: clients[client].hasCalled = true
+    case .called(let call, let tag):
+      clients[client].hasCalled = true
+      if let node = call.ownNode { clients[client].reports.begin(at: node.id, tag: tag) }
     case .clientRestarted: clients[client] = Client(earlierProbe: clients[client].probe)
     case .asked(let probe) where probe.number == 0:
       clients[client].probe = clients[client].probe ?? probe.digest
@@ -142,7 +148,10 @@ package struct CompletionChecker: Checker {
     where !clients[client].reads.contains { $0.query == query }:
       if clients[client].reads.count == 256 { clients[client].reads.removeFirst(64) }
       clients[client].reads.append(
-        Read(query: query, digest: SHA256.hash(query.encoded), replied: replied))
+        Read(
+          query: query, digest: SHA256.hash(query.encoded), replied: replied,
+          position: clients[client].reports.queryCount))
+      clients[client].reports.recordQuery()
     case .gotReply(let reply, let sender):
       let word = Word(
         epoch: reply.statement.epoch, sequence: reply.statement.sequence,
@@ -161,7 +170,13 @@ package struct CompletionChecker: Checker {
       if let index { clients[client].reads[index].support.append((member, word)) }
       let read = index.map { clients[client].reads[$0] }
       clients[client].last = (word, nil, read, answer.body.certification != nil)
-    case .finished(let finished): return problem(in: finished.result, of: clients[client])
+      if let read, read.query.mode == .fast, case .result = answer.body.outcome {
+        clients[client].reports.record(answer.statement, of: member, toQueryAt: read.position)
+      }
+    case .finished(let finished):
+      let block = try? finished.result.get().block
+      if clients[client].reports.end(finished.tag, at: block, memberships: memberships) { break }
+      return problem(in: finished.result, of: clients[client])
     default: break
     }
     return nil

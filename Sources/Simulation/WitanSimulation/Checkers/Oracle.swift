@@ -41,6 +41,8 @@ package struct Oracle: Sendable {
   /// The block whose execution revealed the first fork. It is kept until the disks have been
   /// audited.
   private var unaudited: BlockHeader?
+  /// The node that each read in progress trusts, if any.
+  private var ownNodes: [CallName: ReplicaID] = [:]
   private var corruptions = 0
   private var knownEpoch: Epoch = 0
   /// `inspectedAt` is the cluster's count of events at the last periodic inspection of a replica's
@@ -197,7 +199,27 @@ package struct Oracle: Sendable {
     memory.inspect(at: 0..<cluster.machineCount, of: cluster, context: context)
   }
 
+  /// A read from the own node promises nothing if that node has become faulty, or runs a program with a
+  /// bug. The checkers see such a read as unanswered.
+  private mutating func withoutMisplacedTrust(_ observation: Observation) -> Observation {
+    switch observation.event {
+    case .called(let call, let tag):
+      ownNodes[CallName(client: observation.node, tag: tag)] = call.ownNode?.id
+    case .finished(let call):
+      guard
+        let node = ownNodes.removeValue(forKey: CallName(client: observation.node, tag: call.tag)),
+        context.isFaulty(node) || state.flawed.contains(where: { context.names[$0] == node })
+      else { break }
+      let failed = FinishedCall(
+        time: call.time, client: call.client, tag: call.tag, result: .failure(.unanswered(nil)))
+      return Observation(time: observation.time, node: observation.node, event: .finished(failed))
+    default: break
+    }
+    return observation
+  }
+
   package mutating func observe(_ observation: Observation) {
+    let observation = withoutMisplacedTrust(observation)
     if !others.isEmpty {
       for index in others.indices { others[index].observe(observation) }
     }

@@ -94,7 +94,7 @@ package struct Clients: RandomAccessCollection, Sendable {
   mutating func handle(_ event: ClientEngine.Event, at client: Int, on fabric: inout Fabric) {
     var event = event
     if case .call(let call, let tag, let timeout) = event {
-      let call = complete(call, of: client)
+      let call = complete(call, of: client, on: fabric)
       event = .call(call, tag: tag, timeout: timeout)
       fabric.emit(.clients, fabric.names.count + client, .called(call, tag: tag))
     }
@@ -102,13 +102,24 @@ package struct Clients: RandomAccessCollection, Sendable {
     handle([event], at: client, on: &fabric)
   }
 
-  /// Adds what an `ApplicationClient` would know about a call. Clients that call through a node stand for
-  /// those in that node's process, which have the application.
-  private func complete(_ call: ClientCall, of client: Int) -> ClientCall {
-    guard case .commands(let commands) = call.kind else { return call }
+  /// Adds what a real client would know about a call. Clients that call through a node stand for those in
+  /// that node's process, which have the application. The first of them stands for its door, which trusts
+  /// the node.
+  private func complete(_ call: ClientCall, of client: Int, on fabric: borrowing Fabric)
+    -> ClientCall
+  {
     var call = call
-    if application.obligation == nil || choices[links[client]] != nil {
+    let ownNode = choices[links[client]]?.nodes[0]
+    switch call.kind {
+    case .commands(let commands) where application.obligation == nil || ownNode != nil:
       call.hasClaims = application.hasClaims(in: commands)
+    case .read(_, certifiedAfter: nil) where links[client] == client:
+      let faulty = fabric.byzantine.faulty
+      guard let ownNode, !fabric.homes(of: ownNode).contains(where: { faulty.contains($0) }) else {
+        break
+      }
+      call.ownNode = OwnNode(ownNode, nonce: UInt64(restarts))
+    default: break
     }
     return call
   }

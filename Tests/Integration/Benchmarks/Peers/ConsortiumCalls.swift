@@ -48,8 +48,6 @@ struct ConsortiumCalls {
 
   private(set) var ownKeys: [Kind: StoreLoad.Tally] = [:]
   private(set) var sharedKey: [Kind: StoreLoad.Tally] = [:]
-  /// The failed calls of the organisation with a shared key, and all other failed calls.
-  private(set) var sharedKeyFailures = 0
   private(set) var failures = 0
 
   private let scenario: Scenario
@@ -132,7 +130,10 @@ struct ConsortiumCalls {
     case .claim:
       let time = min(Micros(draw.sample(scenario.solverTime ?? .fixed(0))), .seconds(20))
       call = try .submit([KeyValueStore.Command.solve(lastTag, taking: time)])
-    case .row: call = .read(KeyValueStore.values[[draw.integer(in: 0...255)]])
+    case .row:
+      // A door reads a row as a range, which its own node answers.
+      let row = KeyValueStore.values[[draw.integer(in: 0...255)]]
+      call = organisations[organisation].sharesKey ? .read(row.range, limit: 1) : .read(row)
     case .range, .event: call = .read(KeyValueStore.values.all.range, limit: 10)
     }
     ask(call, as: client, for: .user(kind, organisation: organisation, began: cluster.now))
@@ -153,10 +154,7 @@ struct ConsortiumCalls {
   private mutating func onFinished(_ call: FinishedCall) throws {
     guard let purpose = open.removeValue(forKey: call.tag) else { return }
     let outcome = try? call.result.get()
-    if outcome == nil {
-      let isShared = organisations.contains { $0.sharesKey && $0.clients.contains(call.client) }
-      if isShared { sharedKeyFailures += 1 } else { failures += 1 }
-    }
+    if outcome == nil { failures += 1 }
     switch purpose {
     case .user(let kind, let index, let began):
       guard let outcome else { return }

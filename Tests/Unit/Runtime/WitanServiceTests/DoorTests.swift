@@ -106,7 +106,7 @@ private final class Office: Sendable {
     try await withThrowingTaskGroup { group in
       group.addTask { try await service.run() }
       while service.address == nil { try await Task.sleep(for: .milliseconds(10)) }
-      try await body(Visitor(address: #require(service.address)))
+      try await body(Visitor(address: #require(service.address), node: service.node))
       group.cancelAll()
       try await group.waitForAll()
     }
@@ -115,6 +115,7 @@ private final class Office: Sendable {
 
 private struct Visitor {
   let address: Address
+  let node: Node<Tally>
 
   /// The result, or the code of the error.
   func callAsFunction(_ method: String, _ parameters: JSON = [], as token: String? = Office.ada)
@@ -242,6 +243,52 @@ private struct Visitor {
       #expect(try await door("app_getEvents", ["1@999999"]).text == "-32011")
       for _ in 0..<8 { _ = try await door.add(1) }
       while try await door("app_getEvents", ["0@0"]).text != "-32014" {}
+    }
+  }
+
+  @Test func `a read that names a block needs no quorum, and ends if that block doesn't come`()
+    async throws
+  {
+    try await Office(members: 2).run { door async throws in
+      async let late = door("app_read", ["table": "last", "block": 1])
+      #expect(try await door("app_read", ["table": "last", "block": 0])["value"] == .null)
+      #expect(try await door("app_ask", ["query": "a", "block": 0])["answer"]?.text == "0")
+      #expect(try await door("app_list", ["table": "sums", "block": 0]).text == "-32011")
+      #expect(try await door("app_read", ["table": "last", "block": -1]).text == "-32602")
+      #expect(try await late.text == "-32002")
+    }
+  }
+
+  @Test func `the node's own answers wait for their block, and obey the network's restriction`()
+    async throws
+  {
+    let office = try Office()
+    try await office.run { door in
+      async let waiting = door("app_read", ["table": "last", "block": 1])
+      _ = try await door.add(5)
+      #expect(try await waiting["value"]?.text == "5")
+      _ = try await door.node.client(office.keys[0]).approve(.restrict(true))
+      while try await door("app_read", ["last"]).text != "-32011" {}
+      #expect(try await door("app_read", ["table": "last", "block": 1]).text == "-32011")
+      #expect(try await door("app_getEvents", ["0@0"]).text == "-32011")
+    }
+  }
+
+  @Test func `a key's waiting commands show in the metrics, and raise an alert`() async throws {
+    let office = try Office(members: 2)
+    try await office.run { door in
+      let call: JSON = ["method": "app_call", "params": [["name": "a", "amount": 1]]]
+      let request = RawConnection.request("POST /", token: Office.ada, body: call.text)
+      for _ in 0..<3 { try RawConnection(to: door.address).send(request) }
+      var page = ""
+      while !page.contains(#"witan_alert{name="door_backlog"} 1"#) {
+        try await Task.sleep(for: .milliseconds(500))
+        page = try RawConnection.exchange(RawConnection.request("GET /metrics"), with: door.address)
+          .body
+      }
+      for (key, count) in [(office.keys[1], 3), (office.keys[2], 0)] {
+        #expect(page.contains(#"witan_door_waiting_calls{key="\#(key.publicKey.hex)"} \#(count)"#))
+      }
     }
   }
 
