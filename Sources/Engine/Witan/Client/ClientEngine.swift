@@ -6,11 +6,12 @@
 //
 // Read the other files in this order:
 //
-// 1. What callers see: `ClientCall` (a call and its outcome), `ClientError` (its errors),
-//    `ClientSettings`.
+// 1. What callers see: `ClientEngine+Interface` (events and actions), `ClientCall` (a call and its
+//    outcome), `ClientError` (its errors), `ClientSettings`.
 // 2. The protocol: `QuorumClient` (states and overview), `QuorumClient+Interface` (inputs and
-//    effects), `QuorumClient+Requests` (writes), `QuorumClient+Reads` (reads and epoch changes),
-//    `OwnNodeReads` (reads from a trusted node), `ReadStrategy` (which kind of read to try next).
+//    effects), `QuorumClient+Requests` (writes), `QuorumClient+Reads` (reads that ask all members),
+//    `QuorumClient+CertifiedReads` (reads with proofs, and epoch changes), `OwnNodeReads` (reads from a
+//    trusted node), `ReadStrategy` and `ClientEngine+Reads` (which kind of read to try next).
 // 3. Counting the members' responses: `MemberTally` (one vote for each member), `ReplyTally`
 //    (replies to a request), `Attestations` (answers from checkpoints), `ReportedProgress` (the
 //    network's latest block).
@@ -38,42 +39,7 @@
 /// and the simulator over the mock network.
 @_documentation(visibility: internal)
 public struct ClientEngine: Sendable {
-  public enum Event: Sendable {
-    /// Begins a call. Its tag must differ from those of all earlier calls.
-    case call(ClientCall, tag: UInt64, timeout: Duration? = nil)
-    /// Ends a call at once, as if it had timed out.
-    case cancel(tag: UInt64)
-    /// A replica's reply to a request. It needn't be verified, but must have arrived on the
-    /// connection to its signer. Give `authenticatedKey` only if the connection has authenticated
-    /// each byte as coming from the owner of that key, as TLS does. The client then skips the
-    /// signature check, unless the call needs a receipt.
-    indirect case reply(Reply, authenticatedKey: PublicKey? = nil)
-    /// A replica's answer to a query. It needn't be verified, but must have arrived on the
-    /// connection to its signer.
-    indirect case answer(Answer)
-    /// The connection to a replica broke, so that frames may have been lost.
-    case disconnected(ReplicaID)
-    /// The time given by `ClientEngine.timerDue` has come.
-    case timer
-  }
-
-  public enum Action: Sendable {
-    /// Send a frame to all members except the listed ones. Delivery needn't be reliable.
-    indirect case broadcast(Call, except: [ReplicaID])
-    /// Send a frame to one member. It may be lost.
-    indirect case send(Call, to: ReplicaID)
-    /// Give the caller its result. Each call ends with exactly one `finished` action.
-    case finished(tag: UInt64, Result<CallOutcome, ClientError>)
-    /// The members have changed: connect to the new ones.
-    indirect case enteredEpoch(Epoch, Membership)
-    /// At least one correct replica has refused a request as busy. The client keeps
-    /// repeating the request, but less often.
-    case congested(Refusal)
-    /// A replica sent an invalid message, which was ignored.
-    indirect case ignored(ReplicaID, LightClient.VerificationError)
-  }
-
-  private struct OpenCall: Sendable {
+  struct OpenCall: Sendable {
     let call: ClientCall
     let began: Micros
     let timeout: Micros?
@@ -92,19 +58,19 @@ public struct ClientEngine: Sendable {
   private static func tag(ofSession session: Int) -> UInt64 { UInt64(session) + 1 }
 
   package private(set) var quorumClient: QuorumClient
-  private let sharesRequests: Bool
-  private var now = Moment(0, timeOfDay: 0)
+  let sharesRequests: Bool
+  var now = Moment(0, timeOfDay: 0)
   private var actions: ArraySlice<Action> = []
 
-  private var calls: [UInt64: OpenCall] = [:]
-  private var requests: SessionPool
-  private var rows = CallQueue()
+  var calls: [UInt64: OpenCall] = [:]
+  var requests: SessionPool
+  var rows = CallQueue()
   /// Maps the quorum client's tag of each query that serves only one call to the tag of that call.
-  private var queries: [UInt64: UInt64] = [:]
-  private var lastQuery = Self.rowsTag
+  var queries: [UInt64: UInt64] = [:]
+  var lastQuery = Self.rowsTag
   /// The block of the latest certified state that a read has returned. Later certified reads ask
   /// for this block or a later one, so that they never go back in time.
-  private var certified: SequenceNumber = 0
+  var certified: SequenceNumber = 0
   /// The time of the first query since any attempt has succeeded.
   private var firstUnansweredQuery: Micros?
 
@@ -112,7 +78,7 @@ public struct ClientEngine: Sendable {
   /// For each command with a timeout, the time after which its result would probably arrive too
   /// late. A command that is still unsent then is cancelled; one that was sent is marked as late.
   private var lastChances = Deadlines()
-  private var pauses = Deadlines()
+  var pauses = Deadlines()
 
   /// Creates a client of the application with these settings.
   ///
@@ -352,7 +318,7 @@ public struct ClientEngine: Sendable {
     }
   }
 
-  private mutating func endCall(_ tag: UInt64, _ result: Result<CallOutcome, ClientError>) {
+  mutating func endCall(_ tag: UInt64, _ result: Result<CallOutcome, ClientError>) {
     calls[tag] = nil
     if calls.isEmpty { firstUnansweredQuery = nil }
     timeouts.remove(tag)
@@ -384,71 +350,9 @@ public struct ClientEngine: Sendable {
     }
   }
 
-  // MARK: Reads
-
-  private mutating func attemptRead(_ tag: UInt64) {
-    calls[tag]?.strategy?.advance()
-    guard let open = calls[tag], let strategy = open.strategy else { return }
-    switch (strategy.attempt, open.call.kind, open.call.reading) {
-    case (.sharedFast, .row(let key), _): rows.add(.init([Request.separateCalls + key], tag: tag))
-    case (.inRequest, .row(let key), _):
-      let operation = Request.operation(reading: key, in: quorumClient.light.epoch)
-      requests.add([operation], tag: tag, isAlone: !sharesRequests)
-    case (.barrier, _, _): requests.add([ReadStrategy.barrier], tag: tag, isAlone: !sharesRequests)
-    case (.ownNode(let node), _, let reading?):
-      startRead(reading.question, .ownNode(node), for: tag)
-    case (.fast, .governance, _): startRead(Governance.question, .fast(.sameAnswer), for: tag)
-    case (.fast, _, let reading?): startRead(reading.question, .fast(), for: tag)
-    case (.certified(let block), .row(let key), _):
-      startRead(
-        .rows(range: RowRange(start: key, end: key + [0]), limit: 1), since: block, for: tag)
-    case (.certified(let block), _, let reading?): startRead(reading, since: block, for: tag)
-    default: scheduleNextRead(tag, since: open.began)
-    }
-  }
-
-  /// Schedules the next attempt of a read. The pause grows with the age of the call, from 40 ms to
-  /// 250 ms, because a call that polls for events may wait for days.
-  private mutating func scheduleNextRead(_ tag: UInt64, since began: Micros) {
-    let span = max(.milliseconds(40), min((now.uptime - began) / 8, .milliseconds(250)))
-    pauses.add(tag, at: now.uptime + span)
-  }
-
-  private mutating func startRead(_ reading: Reading, since block: SequenceNumber, for tag: UInt64)
-  {
-    let since = max(block, certified)
-    startRead(
-      reading.question, reading.hasProof ? .certified(since: since) : .attested(since: since),
-      for: tag)
-  }
-
-  private mutating func startRead(_ question: [UInt8], _ mode: QuorumClient.Read, for tag: UInt64) {
-    lastQuery += 1
-    queries[lastQuery] = tag
-    calls[tag]?.query = lastQuery
-    feed(.read(tag: lastQuery, question: question, mode))
-  }
-
-  /// Ends a call, or continues a read whose attempt has ended.
-  private mutating func endOrRetry(
-    _ open: OpenCall, _ tag: UInt64, with result: Result<CallOutcome, ClientError>
-  ) {
-    guard let strategy = open.strategy else { return endCall(tag, result) }
-    switch result {
-    case .success(let outcome) where !outcome.results.isEmpty:
-      if case .certified = strategy.attempt { certified = max(certified, outcome.block) }
-      if calls[tag]?.strategy?.acceptAsFinal(outcome) == true { return endCall(tag, result) }
-      scheduleNextRead(tag, since: open.began)
-    case .failure(.forbidden), .failure(.notSent(.expired)),
-      .failure(.notSent(.tooLarge)):
-      endCall(tag, result)
-    default: attemptRead(tag)
-    }
-  }
-
   // MARK: The quorum client
 
-  private mutating func feed(_ input: QuorumClient.Input) {
+  mutating func feed(_ input: QuorumClient.Input) {
     if case .read = input { firstUnansweredQuery = firstUnansweredQuery ?? now.uptime }
     var effects: [QuorumClient.Effect] = []
     quorumClient.handle(input, at: now.uptime, into: &effects)

@@ -146,7 +146,8 @@ struct SessionPool: Sendable {
 
   private func nextSource(at now: Micros) -> (source: Source, session: Int)? {
     let isBatchDue = nextBatchDue.map { $0 <= now } ?? false
-    let (hasPlain, hasSolver) = (plainCalls.count > 0, solverCalls.count > 0)
+    let hasPlain = plainCalls.count > 0
+    let hasSolver = solverCalls.count > 0
     guard isBatchDue || hasPlain || hasSolver else { return nil }
     // The other calls may have to wait for this one, so claims come last.
     guard !flights.isEmpty else {
@@ -178,16 +179,20 @@ struct SessionPool: Sendable {
     let content: Flight.Content
     let operations: [[UInt8]]
     switch source {
-    case .barrier: (content, operations) = (.barrier, [ReadStrategy.barrier])
+    case .barrier:
+      content = .barrier
+      operations = [ReadStrategy.barrier]
     case .batch:
       stopWaitingForSingleCall()
       guard let packed = batch.nextRequest(byteLimit: byteLimit, at: now) else { return nil }
-      (content, operations) = (.batch, packed)
+      content = .batch
+      operations = packed
     case .plainCalls, .solverCalls:
       let next =
         source == .plainCalls ? plainCalls.takeFirstIfAlone() : solverCalls.takeFirstIfAlone()
       guard let call = next else { return nil }
-      (content, operations) = (.call(tag: call.tag), call.operations)
+      content = .call(tag: call.tag)
+      operations = call.operations
     }
     // The result of this request will settle all sessions that are doubtful now.
     if session == 0, doubtful != 0 { doubtful = 1 }
