@@ -190,6 +190,10 @@ extension QuorumClient {
     signAndSendRequest(at: index, into: &effects)
   }
 
+  /// While a key's serials are ahead of the clock, they rise by one with each request. An earlier client
+  /// may have left the next ones in flight, and this client's first result must supersede them.
+  private static let serialMargin: UInt64 = 4_096
+
   /// Raises `serial` above the last one that this key has used, according to the replies to the
   /// probe. That number can be ahead of the time of day if an earlier client's clock was wrong.
   ///
@@ -201,7 +205,7 @@ extension QuorumClient {
   private mutating func establishUnusedNumber() -> Bool {
     let reported = (0..<members.count).map { lastNumbers[Seat($0)] }
     if let used = members.credible(reported), used >= serial {
-      serial = min(used, Request.largestSerial - 1) + 1
+      serial = min(used, Request.largestSerial - Self.serialMargin) + Self.serialMargin
     }
     let isExhausted = serial >= Request.largestSerial
     let power = zip(members.members, reported).reduce(VotingPower(0)) { sum, entry in

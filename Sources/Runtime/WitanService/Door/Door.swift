@@ -202,7 +202,7 @@ final class Door<App: ReplicatedApplication>: AnyDoor {
       case .used(let task): return task
       case .forgotten:
         throw DoorError.unknown.failure(
-          "the node doesn't know this ticket any more, and won't run it; read the state to find out whether an earlier attempt ran"
+          "the node doesn't know this ticket, and won't run it; to find out whether an earlier attempt ran, send another command with the key of that attempt, and then read the state"
         )
       case .unused(let number):
         let task = Task {

@@ -313,12 +313,12 @@ struct ClientRequestTests {
 
   /// r3 is faulty. Nil stands for a member that hasn't replied, and for a client that still waits.
   @Test(
-    "A client continues after the last number that a correct member has executed",
+    "A client continues well after the last number that a correct member has executed",
     arguments: [
-      ([0, 0, 0, nil], 1), ([70, 70, 70, nil], 71), ([70, 70, nil, 0], 71),
-      ([70, 70, 70, .max], 71),
+      ([0, 0, 0, nil], 1), ([70, 70, 70, nil], 4_166), ([70, 70, nil, 0], 4_166),
+      ([70, 70, 70, .max], 4_166),
       // Either r0 or r3 may be the faulty one, so only a fourth reply can decide.
-      ([70, 0, nil, 0], nil), ([70, 0, 70, 0], 71), ([70, 70, nil, .max], nil),
+      ([70, 0, nil, 0], nil), ([70, 0, 70, 0], 4_166), ([70, 70, nil, .max], nil),
     ] as [([UInt64?], UInt64?)])
   func lastNumber(reported: [UInt64?], next: UInt64?) throws {
     var client = try ClientHarness()
