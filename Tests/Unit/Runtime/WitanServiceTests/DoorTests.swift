@@ -246,6 +246,17 @@ private struct Visitor {
     }
   }
 
+  @Test func `a reader that waits for events asks no member`() async throws {
+    // The other member is down, so no answer can have come from a quorum.
+    try await Office(members: 2).run { door async throws in
+      #expect(try await door("app_getEvents", ["0@0", 2])["events"] == [])
+      let page = try RawConnection.exchange(
+        RawConnection.request("GET /metrics"), with: door.address)
+      #expect(page.body.contains("witan_calls_total{kind=\"query\""))
+      #expect(!page.body.contains(/witan_calls_total\{kind="query".* [1-9]/))
+    }
+  }
+
   @Test func `a read that names a block needs no quorum, and ends if that block doesn't come`()
     async throws
   {

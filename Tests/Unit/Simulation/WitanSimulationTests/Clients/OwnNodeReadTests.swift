@@ -46,6 +46,8 @@ struct OwnNodeReadTests {
       scenario.quality.latency = .uniform(low: 1_000, high: 5_000)
       let far = Fault.LinkChange(latency: .fixed(draw.integer(in: 100_000...200_000)))
       scenario.faults = [Fault(.link(from: [0, 2, 3], to: [0, 2, 3], far), from: 0)]
+      if draw.chance(0.5) { scenario.weights = draw.shuffled([1, 1, 2, 3]) }
+      draw.record("\(scenario)")
       var run = try makeRun(scenario)
       var values: Set<SequenceNumber> = []
       for tag in UInt64(1)...100 {
@@ -81,6 +83,23 @@ struct OwnNodeReadTests {
       try expect(run.isSafe, "\(run.violations)")
       try expect(times.count == 40 && times.sorted()[20] < .milliseconds(800), "\(times)")
     }
+  }
+
+  @Test func `a door whose member is removed returns no stale row`() throws {
+    var run = try makeRun(
+      Scenario(parsing: "reserve 1\nadministrators 1\n1s reconfigure 0 2 3 4\n"))
+    var lastRead: UInt64 = 0
+    for tag in UInt64(1)...80 {
+      if tag <= 40 {
+        try write(tag, in: &run)
+        run.cluster.ask(0, .call(Self.read, tag: tag))
+      }
+      for call in pass(.milliseconds(250), in: &run) where call.client == 0 && call.hasRun {
+        lastRead = max(lastRead, call.tag)
+      }
+    }
+    #expect(run.cluster.governance.members.seat(of: 1) == nil)
+    #expect(run.isSafe && lastRead == 40, "\(run.violations)")
   }
 
   @Test func `a read asks a quorum if its node doesn't answer`() throws {

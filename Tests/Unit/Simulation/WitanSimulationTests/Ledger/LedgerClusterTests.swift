@@ -28,6 +28,26 @@ struct LedgerClusterTests {
     return run
   }
 
+  @Test
+  func `a key's concurrent transfers keep the order of their nonces, although messages are lost`()
+    throws
+  {
+    let scenario = try Scenario(
+      parsing: "application ledger\nloss 0.2\nlatency uniform:5ms..60ms\n")
+    var load = Run.Load()
+    load.calls = 0
+    var run = try Run(scenario.configuration, blocks: 1 << 40, load: load)
+    run.stopAsking()
+    let own = run.cluster.clients[0].signer.publicKey
+    for nonce in UInt64(0)..<40 {
+      let transfer = LedgerOperation.transfer(to: own, amount: Amount(1), nonce: nonce)
+      run.cluster.ask(0, .call(ClientCall(.commands([transfer.encoded])), tag: nonce))
+    }
+    run.pass(until: .minutes(3))
+    #expect(run.isSafe, "\(run.violations)")
+    #expect(try run.bestLedger?.account(of: own).nonce == 40)
+  }
+
   @Test func `all ledgers are balanced, and follow from the genesis by their transitions`() throws {
     let run = try run()
     let ledger = try #require(run.bestLedger)
