@@ -98,8 +98,8 @@ struct StateTransfer: Sendable {
   private static let hopeless: UInt64 = 6
 
   /// The number of successive timeouts after which the transfer counts as stalled, and peers are
-  /// probed with a small query for the state's root page. During an outage the timeout keeps
-  /// doubling, and an answer to a probe resets it as soon as the network is back.
+  /// probed with a query for one missing page. During an outage the timeout keeps doubling, and an
+  /// answer to a probe resets it as soon as the network is back, or a peer has got that page.
   private static let stalled: UInt64 = 4
   private var probes = 0
   private var probedAt: Micros = 0
@@ -253,25 +253,27 @@ struct StateTransfer: Sendable {
     return queries
   }
 
-  /// If the transfer is stalled and a probe is due, returns a query for the target's root page and
+  /// If the transfer is stalled and a probe is due, returns a query for one missing page and
   /// the peer to send it to. An answer resets the backed-off timeout.
   mutating func nextProbe(
     peers: [Peer], knownEpoch: Epoch, now: Micros, timeout: Micros
   ) -> (StateQuery, ReplicaID)? {
     let candidates = peers.filter { !probed.contains($0.id) }
     guard timeouts >= Self.stalled, now - probedAt >= timeout * 4, !candidates.isEmpty,
-      let root = certificate?.summary.systemRoot
+      // Any other page won't do. All peers may have that one, and use up their probes on it while
+      // none of them has the missing page.
+      let page = requests.first?.pages.first
     else { return nil }
     probedAt = now
     probes = probes &+ 1
     let peer = Self.peer(at: probes, among: candidates)
     mayRedirect.insert(peer)
-    return (StateQuery(pages: [root], knownEpoch: knownEpoch), peer)
+    return (StateQuery(pages: [page], knownEpoch: knownEpoch), peer)
   }
 
   /// Returns the root page for a new probe, if a probed peer has answered by offering a later
   /// state. In a busy network, peers discard the target state during a long stall. Probes for its
-  /// root would then never be answered, and the timeout would never be reset.
+  /// pages would then never be answered, and the timeout would never be reset.
   mutating func redirectProbe(of peer: ReplicaID, to offer: Position) -> Digest? {
     // Don't redirect if many chunks have already arrived. Such a transfer is given up only after
     // several timeouts in a row, and an answered probe would reset that count.
@@ -313,8 +315,8 @@ struct StateTransfer: Sendable {
     guard let index = requests.firstIndex(where: { $0.digest == chunk.query && $0.peer == peer })
     else {
       guard timeouts >= Self.stalled,
-        chunk.pages.count == 1,
-        [certificate?.summary.systemRoot, redirected[peer]].contains(chunk.pages[0].digest),
+        chunk.pages.count == 1, case let page = chunk.pages[0].digest,
+        page == redirected[peer] || requests.contains(where: { $0.pages.contains(page) }),
         probed.insert(peer).inserted
       else { return nil }
       unanswered[peer] = nil

@@ -64,6 +64,7 @@ struct FinalPhase {
       try demandNormalTimeouts()
       try demandPromptFailover()
       milestones?.record(.settled)
+      try demandPromptRepair()
     } catch {
       if excuse != nil { run.expectRecovery() }
     }
@@ -189,7 +190,7 @@ struct FinalPhase {
 
   /// The longest view timeout expected on good links without back-off: the minimum plus eight
   /// round trips, doubled to allow for variation in the machines' processing time.
-  private var normalTimeout: Micros {
+  var normalTimeout: Micros {
     Micros(run.cluster.parameters.minimumViewTimeout) + delay * 32
   }
 
@@ -228,10 +229,12 @@ struct FinalPhase {
     // member.
     let voters = members.count { run.cluster.machines[$0].isFit }
     let views = UInt64(2 + max(0, latest.currentMembers.count - voters))
+    try demandWrite(within: normalTimeout * 4 * views, "its leader's crash")
+  }
+
+  mutating func demandWrite(within span: Micros, _ event: String) throws {
     writes[0] = nil
-    try demand(within: normalTimeout * 4 * views) {
-      $0.isServed(0) ? nil : "c0 isn't served after its leader's crash"
-    }
+    try demand(within: span) { $0.isServed(0) ? nil : "c0 isn't served after \(event)" }
   }
 
   // MARK: Idleness

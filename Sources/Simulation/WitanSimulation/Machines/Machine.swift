@@ -344,6 +344,12 @@ package struct Machine: HostHarness, Sendable {
     host.replacePageSource(with: disk.worker.pages)
   }
 
+  /// Removes one page from the disk of a machine that is down.
+  mutating func lose(_ page: Digest) {
+    disk.worker.store.pages[page] = nil
+    wasDamaged = true
+  }
+
   /// Fills the disk, or frees it. Like a node, a machine waits for space.
   mutating func setDisk(isFull: Bool, on fabric: inout Fabric) {
     disk.isFull = isFull
