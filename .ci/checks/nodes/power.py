@@ -50,7 +50,7 @@ class Machine:
     def __init__(self, number):
         self.number = number
         self.image, self.disk, self.key, self.log = (folder / f"r{number}.{name}" for name in ["image", "disk", "key", "log"])
-        self.data = self.disk / "data"
+        self.data, self.node = self.disk / "data", None
         witan("keygen", "--out", self.key)
         run("truncate", "--size", "4G", self.image)
         run(f"mkfs.{kind}", "-q", self.image)
@@ -107,8 +107,9 @@ def cut_power(wait):
     for thread in threads:
         thread.join()
     for machine in machines:
-        machine.node.kill()
-        machine.node.wait()
+        if machine.node:
+            machine.node.kill()
+            machine.node.wait()
         run("umount", machine.disk)
         machine.mount()
     for memory in Path("/dev/shm").iterdir():
@@ -166,7 +167,16 @@ run("ip", "link", "set", "lo", "up")
 # The nodes remember their journals there, until the power fails.
 run("mount", "--types", "tmpfs", "memory", "/dev/shm")
 machines = [Machine(number) for number in range(4)]
-witan("network", "create", "--keys", ",".join(str(machine.key) for machine in machines), "--out", folder / "genesis")
+keys = ",".join(str(machine.key) for machine in machines)
+# Each command gets a disk of its own, so that no other sync saves its file.
+written = [machines[0].disk / "key", machines[1].disk / "genesis"]
+witan("keygen", "--out", written[0])
+witan("network", "create", "--keys", keys, "--out", written[1])
+contents = [file.read_bytes() for file in written]
+cut_power(lambda: None)
+if contents != [file.read_bytes() if file.exists() else None for file in written]:
+    sys.exit("power: a key or a genesis is lost, although its command had ended")
+(folder / "genesis").write_bytes(contents[1])
 acknowledged = set()
 restart_and_check()
 for cut in range(cuts):

@@ -16,6 +16,18 @@ package enum Descriptor {
     return nil
   }
 
+  /// Syncs the folder that has this name, without which a new name may not survive a power failure.
+  /// Returns the error number of a failure.
+  static func syncFolder(containing path: String) -> Int32? {
+    let name = path.utf8.reversed().drop { $0 == UInt8(ascii: "/") }
+    let folder = name.drop { $0 != UInt8(ascii: "/") }.reversed() + [UInt8(ascii: ".")]
+    let file = witan_open(
+      String(decoding: folder, as: UTF8.self), WITAN_O_RDONLY | WITAN_O_DIRECTORY, 0)
+    guard file >= 0 else { return witan_errno() }
+    defer { witan_close(file) }
+    return witan_fsync(file) == 0 ? nil : witan_errno()
+  }
+
   /// Marks a file as being written; false if another descriptor has the mark. File systems without
   /// locks always succeed.
   package static func claim(_ descriptor: Int32) -> Bool {

@@ -46,15 +46,20 @@ package enum TextFile {
     try write(Array(text.utf8), to: path)
   }
 
-  /// Replaces the contents of a file. If that fails, the old contents stay.
+  /// Replaces the contents of a file, and returns when they would survive a power failure. If that fails,
+  /// the old contents stay.
   package static func write(_ bytes: [UInt8], to path: String) throws {
     let status = witan_stat(path)
     if status.isRegular { return try replace(path, status, with: bytes) }
     // A new file, a device or a pipe.
     let file = witan_open(path, WITAN_O_WRONLY | WITAN_O_CREAT | WITAN_O_TRUNC, 0o666)
     guard file >= 0 else { throw failure("create", path) }
-    do { try fill(file, with: bytes, path) } catch {
-      if !status.exists { witan_unlink(path) }
+    guard !status.exists else { return try fill(file, with: bytes, path, isSynced: false) }
+    do {
+      try fill(file, with: bytes, path, isSynced: true)
+      try syncName(path)
+    } catch {
+      witan_unlink(path)
       throw error
     }
   }
@@ -86,11 +91,18 @@ package enum TextFile {
       witan_unlink(name)
       throw error
     }
+    try syncName(String(cString: target))
+  }
+
+  private static func syncName(_ path: String) throws {
+    // A folder that may be written but not read can't be synced.
+    guard let code = Descriptor.syncFolder(containing: path), code != WITAN_EACCES else { return }
+    throw WitanError(path, cannot: "sync the folder of", code: code)
   }
 
   /// Writes to an open file, and closes it.
   private static func fill(
-    _ file: Int32, with bytes: [UInt8], _ path: String, isSynced: Bool = false
+    _ file: Int32, with bytes: [UInt8], _ path: String, isSynced: Bool
   ) throws {
     var code = bytes.withUnsafeBytes { Descriptor.write($0, to: file) }
     if code == nil, isSynced, witan_fsync(file) != 0 { code = witan_errno() }
@@ -104,6 +116,7 @@ package enum TextFile {
       throw failure("create", path)
     }
     guard witan_is_writable("\(path)/.") else { throw failure("write to", path) }
+    try syncName(path)
   }
 
   /// Creates a folder with a new name below `parent`, and returns its path.

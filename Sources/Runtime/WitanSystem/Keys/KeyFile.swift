@@ -39,7 +39,9 @@ public enum KeyFile {
       throw error
     }
     guard witan_close(file) == 0 else { throw .system("close", path: path, code: witan_errno()) }
-    try syncFolder(of: path)
+    if let code = Descriptor.syncFolder(containing: path) {
+      throw .system("sync the folder of", path: path, code: code)
+    }
   }
 
   /// Reads a key. Refuses a file that other users can access, except that its group may read it:
@@ -78,20 +80,6 @@ public enum KeyFile {
     }
     guard let count else { throw .system("read", path: path, code: witan_errno()) }
     return Array(bytes[..<count])
-  }
-
-  /// A new file survives a power failure only if its folder is synced as well.
-  private static func syncFolder(of path: String) throws(KeyFileError) {
-    let folder: String
-    switch path.utf8.lastIndex(of: UInt8(ascii: "/")) {
-    case nil: folder = "."
-    case path.startIndex: folder = "/"
-    case .some(let slash): folder = String(path[..<slash])
-    }
-    let file = witan_open(folder, WITAN_O_RDONLY | WITAN_O_DIRECTORY, 0)
-    guard file >= 0 else { throw .system("open", path: folder, code: witan_errno()) }
-    defer { witan_close(file) }
-    guard witan_fsync(file) == 0 else { throw .system("sync", path: folder, code: witan_errno()) }
   }
 }
 
