@@ -30,12 +30,19 @@ struct NodeHealth: Sendable {
     var gauges: [NodeStatus.Metric] = []
   }
 
+  /// The disk of a folder that the node writes to.
+  struct Disk: Sendable {
+    /// "data" or "history".
+    let folder: String
+    let free: UInt64
+    let total: UInt64
+  }
+
   private(set) var inspection: Inspection
   private(set) var status: NodeStatus
   /// Whether the replica's thread answered the last check.
   private(set) var isResponsive = false
-  /// Nil for a storage that isn't a folder.
-  private(set) var disk: (free: UInt64, total: UInt64)?
+  private(set) var disks: [Disk] = []
   private(set) var senders = RecentSenders()
   private var now: Micros = 0
   /// The last time at which a block was executed, or no request waited.
@@ -52,7 +59,7 @@ struct NodeHealth: Sendable {
   }
 
   mutating func update(
-    at now: Micros, _ status: NodeStatus, _ new: Inspection?, disk: (free: UInt64, total: UInt64)?
+    at now: Micros, _ status: NodeStatus, _ new: Inspection?, disks: [Disk]
   ) {
     if status.executed != self.status.executed || status.waitingRequests == 0 || self.now == 0 {
       progressed = now
@@ -66,7 +73,7 @@ struct NodeHealth: Sendable {
     let before = inspection.members.members.map { ($0.id, standing(of: $0.id)) }
     self.now = now
     self.status = status
-    self.disk = disk
+    self.disks = disks
     isResponsive = new != nil
     inspection = new ?? inspection
     if let new { senders.update(new.statistics, at: now) }
@@ -139,7 +146,8 @@ struct NodeHealth: Sendable {
         name: "new_evidence", rule: "A member was proven faulty within the last hour.",
         problem: conviction),
       Alert(
-        name: "low_disk_space", rule: "Less than 1 GiB or 5 % of the data folder's disk is free.",
+        name: "low_disk_space",
+        rule: "Less than 1 GiB or 5 % of a disk that the node writes to is free.",
         problem: shortage),
     ]
   }
@@ -235,7 +243,9 @@ struct NodeHealth: Sendable {
 
   private var shortage: String? {
     if status.isDiskFull { return "the disk is full" }
-    guard let disk, disk.free < max(1 << 30, disk.total / 20) else { return nil }
-    return "only \(Human.bytes(disk.free)) of \(Human.bytes(disk.total)) are free"
+    let problems = disks.filter { $0.free < max(1 << 30, $0.total / 20) }.map {
+      "only \(Human.bytes($0.free)) of \(Human.bytes($0.total)) are free for the \($0.folder) folder"
+    }
+    return problems.isEmpty ? nil : problems.joined(separator: "; ")
   }
 }

@@ -152,10 +152,16 @@ public final class NodeService<App: ReplicatedApplication>: Sendable {
         ]
       }
     }
-    let space = (configuration.storage as? DataFolder).map { witan_disk_space($0.path) }
-    let disk = space.flatMap { $0.total > 0 ? ($0.free, $0.total) : nil }
+    let folders = [
+      ("data", (configuration.storage as? DataFolder)?.path),
+      ("history", configuration.historyFolder),
+    ]
+    let disks = folders.compactMap { name, path -> NodeHealth.Disk? in
+      guard let space = path.map({ witan_disk_space($0) }), space.total > 0 else { return nil }
+      return NodeHealth.Disk(folder: name, free: space.free, total: space.total)
+    }
     let firing = Set(health.alerts.filter { $0.problem != nil }.map(\.name))
-    checked.withLock { $0.update(at: now, node.status, inspection, disk: disk) }
+    checked.withLock { $0.update(at: now, node.status, inspection, disks: disks) }
     for alert in health.alerts where (alert.problem != nil) != firing.contains(alert.name) {
       if let problem = alert.problem {
         configuration.log(.warning, "the alert \(alert.name) begins: \(problem)")
@@ -221,10 +227,8 @@ public final class NodeService<App: ReplicatedApplication>: Sendable {
         family.sample(UInt64(isSilent ? 1 : 0), [("member", "\(member.id)")])
       }
     }
-    if let disk = health.disk {
-      page.gauge("witan_disk_free_bytes", "Free space for the data folder.") {
-        $0.sample(disk.free)
-      }
+    page.gauge("witan_disk_free_bytes", "Free space for each folder that the node writes to.") {
+      for disk in health.disks { $0.sample(disk.free, [("folder", disk.folder)]) }
     }
     page.addCalls(of: health.inspection.statistics)
     page.addWork(of: health.inspection.statistics)

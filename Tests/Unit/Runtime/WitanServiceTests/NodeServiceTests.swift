@@ -131,7 +131,11 @@ struct NodeServiceTests {
       for index in 0..<100 { validator.accuracy.record(isCorrect: index >= wrong, window: 100) }
       var health = NodeHealth(genesis, status)
       health.update(
-        at: 1, status, .init(members: genesis.members, evidence: []), disk: (free << 30, 100 << 30))
+        at: 1, status, .init(members: genesis.members, evidence: []),
+        disks: [
+          .init(folder: "data", free: 50 << 30, total: 100 << 30),
+          .init(folder: "history", free: free << 30, total: 100 << 30),
+        ])
       let isInaccurate = ServiceHooks<Ledger.Rules>.inaccuracy(of: [validator]) != nil
       return (isInaccurate ? ["low_accuracy"] : [])
         + health.alerts.filter { $0.problem != nil && $0.name != "no_quorum" }.map(\.name)
