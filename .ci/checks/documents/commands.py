@@ -27,7 +27,7 @@ PAGES = {
         "^python3 follow.py.*": r"\g<0> >rows & timeout 30 sh -c 'until grep published rows; do sleep 0.2; done'"}),
     "Embedding": ("", OF_EXAMPLE),
     "History": ("", {r"^witan client .* (delete colour|size small)": r"\g<0>; sleep 1"}),
-    "Ledger": ("", {"^(.*)# exits with 1": r"if \1; then false; fi",
+    "Ledger": ("", {"^(.*)# exits with 1": r"if \1; then false; fi", "# exits with 6": "&& exit 1 || [ $? = 6 ]",
                     "witan node backup": r"sleep 2; \g<0>", "witan cluster --data (bad|lazy)": r"stop; \g<0>"}),
     "Fuzzing": (f"ln -s '{top}/Tests' .; mkdir parts", {
         "^git .*": "", "--count (20|60)\\b": "--count 3", "10m": "2s --shrink 10", r"(witan campaign --count) 100000(.*) #.*": r"for INDEX in {1..64}; do \1 64\2; done"}),

@@ -185,7 +185,7 @@ class Ledger(unittest.TestCase):
         shown = net.rows(f"client verify {receipt} {files}")[0]
         self.assertEqual((len(shown["claims"]), shown["block"]), (100, proved[0]["block"]))
         self.assertGreaterEqual(len(shown["signers"]), 3)
-        net.rows(f"client verify {receipt} false.smt2", code=1)
+        net.rows(f"client verify {receipt} false.smt2", code=6)
         # The members refuse the false claim themselves, and prove its neighbours.
         files, before = self.theorems(net, 104), balance()
         rows = net.rows(f"ledger prove --unchecked false.smt2 {files}", code=1)

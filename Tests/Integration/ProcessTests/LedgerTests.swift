@@ -56,7 +56,7 @@ import WitanText
     let shown = try cluster.run("client --cluster . verify \(receipt) goal.smt2")
     let claim = try #require(shown.first?["claims"]?.array?.first)
     #expect(claim["title"] == "gap" && claim["script"]?.string?.contains("y") == false)
-    try cluster.run("client --cluster . verify \(receipt) real.smt2", exitingWith: 1)
+    try cluster.run("client --cluster . verify \(receipt) real.smt2", exitingWith: 6)
     try cluster.run(
       "ledger --cluster . attribute goal.smt2 --member r0/key --other r1/key --other r2/key")
     // A solver that names too few assertions only makes the claim go whole.

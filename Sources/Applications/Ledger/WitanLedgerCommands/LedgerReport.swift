@@ -78,12 +78,11 @@ struct LedgerReport {
       if let root, root != transition.after {
         throw TransitionError.wrongRoot(claimed: root, found: transition.after)
       }
-      output.note("compare both roots with certified ones")
+      output.note("compare the root before with a certified one, too")
       return transition.facts
     }
     guard let proof = try? LedgerProof(decoding: bytes) else { return nil }
     let record = try proof.record(under: root ?? proof.root)
-    if root == nil { output.note("this is the root in the proof; give --root to check another") }
     return [Fact("root", .string((root ?? proof.root).hex), "root"), fact(of: record)]
   }
 

@@ -8,11 +8,14 @@ extension Claim {
     var writer = ByteWriter()
     writer.write(bytes: Array("witan/1t".utf8))
     writer.write(expectation == .unsatisfiable)
-    // If the script can't be parsed, hash its raw bytes after a zero byte. No normalised text
-    // begins with a zero, so an invalid script can't get the digest of a valid one.
-    writer.write(
-      bytes: (try? Script(ignoringOptionsOf: script)).map { Array($0.solverText.utf8) } ?? [0]
-        + script)
+    // The solver's text lacks the equation of a function that may not terminate. A contradiction
+    // without that equation is one with it too, so both are the same theorem. But a solution may break it.
+    let parsed = (try? Script(ignoringOptionsOf: script)).flatMap {
+      expectation == .unsatisfiable || $0.doubtfulFunction == nil ? $0 : nil
+    }
+    // Otherwise hash the raw bytes after a zero byte. No normalised text begins with a zero, so such a
+    // script can't get the digest of a provable one.
+    writer.write(bytes: parsed.map { Array($0.solverText.utf8) } ?? [0] + script)
     return SHA256.hash(writer.bytes)
   }
 

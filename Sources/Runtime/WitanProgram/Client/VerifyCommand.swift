@@ -12,9 +12,9 @@ struct VerifyCommand: Sendable {
     of applications: [any NodeApplication.Type], _ files: ApplicationFiles?
   ) -> Command {
     let root = Parameter<Self>.option(
-      "root", \.root, .digest, "trusted root of a ledger's proof; default: the one in the file")
+      "root", \.root, .digest, "the certified root that a ledger's proof or transition must have")
     let ledgers = [
-      "For a ledger, it also checks transitions and proofs of records. If you add files that end in .smt2, the receipts must prove their claims."
+      "For a ledger, it also checks transitions and proofs of records, which need --root. If you add files that end in .smt2, the receipts must prove their claims. Exits with 6 if either is missing."
     ]
     return .client(
       "verify", "check proofs and receipts, and print what they show",
@@ -39,7 +39,8 @@ struct VerifyCommand: Sendable {
           "\(claimPaths.first?.quotedPath ?? "--root") is for a ledger, and this network isn't one",
           remedy: "give the genesis of a ledger")
       }
-      let (proved, areGood) = try own.checkFiles(of: application, files, options, output)
+      let contents = try own.checkFiles(of: application, files, options, output)
+      let proved = contents.flatMap { $0?.claims ?? [] }
       let areProved = try report(claimsOf: claimPaths, among: proved, output)
       if proved.contains(where: { $0.expectation == .unsatisfiable }) {
         output.note(
@@ -50,7 +51,17 @@ struct VerifyCommand: Sendable {
         output.note(
           "assertions that can all hold have a solution; that proves nothing about all values")
       }
-      return areProved && areGood ? .success : .bad
+      guard contents.allSatisfy({ $0?.isRefusal == false }) else { return .bad }
+      var unanswered = areProved ? [] : ["no receipt proves each of your claims; add those that do"]
+      let needsRoot = contents.contains { $0?.needsRoot == true }
+      if needsRoot, own.root == nil {
+        unanswered.append(
+          "anyone can make such a file for a root of their own; give a certified --root")
+      } else if !needsRoot, own.root != nil {
+        unanswered.append("no file was compared with --root; add a transition or a record's proof")
+      }
+      for text in unanswered { output.note("unanswered: \(text)") }
+      return unanswered.isEmpty ? .success : .unanswered
     }
   }
 
@@ -61,15 +72,16 @@ struct VerifyCommand: Sendable {
     let facts: [Fact]
     var claims: [Claim] = []
     var isRefusal = false
+    /// Whether it is valid only under a root that no member has signed.
+    var needsRoot = false
   }
 
-  /// Prints what each file shows, and returns the claims that they prove. An invalid one shows nothing.
+  /// Prints and returns what each file shows. An invalid one shows nothing.
   private func checkFiles(
     of application: any NodeApplication.Type, _ files: ApplicationFiles?, _ options: ClientOptions,
     _ output: Output
-  ) throws -> (proved: [Claim], areGood: Bool) {
-    var proved: [Claim] = []
-    var areGood = true
+  ) throws -> [Content?] {
+    var contents: [Content?] = []
     for (number, path) in paths.filter({ !Self.isClaim($0) }).enumerated() {
       let bytes = try TextFile.readBytes(path, limit: 1 << 30)
       var client = try options.lightClient()
@@ -83,20 +95,19 @@ struct VerifyCommand: Sendable {
           try client.verify(receipt)
           content = try Self.content(of: receipt, in: application, files)
         } else if let facts = try files?.facts(bytes, options.genesisAlone().digest, root, output) {
-          content = Content(facts: [.verdict("valid", true)] + facts)
+          content = Content(facts: [.verdict("valid", true)] + facts, needsRoot: true)
         }
       } catch let error where !(error is WitanError) { problem = try options.explain(error) }
       let facts =
         content?.facts ?? [.verdict("valid", false), Fact("reason", "\(problem)", "reason")]
       if number > 0 { output.line() }
       output.show([Fact("file", .string(path), "file")] + facts)
-      areGood = areGood && content?.isRefusal == false
+      contents.append(content)
       guard let claims = content?.claims, !claims.isEmpty else { continue }
       output.line()
       output.table(TextTable(records: claims.map(\.facts)))
-      proved += claims
     }
-    return (proved, areGood)
+    return contents
   }
 
   private static func facts(
@@ -163,23 +174,14 @@ struct VerifyCommand: Sendable {
     return Content(facts: facts, claims: claims, isRefusal: !hasSucceeded)
   }
 
-  /// Prints whether each claim in the files follows from a proved one: it has the same statement, or
-  /// contains assertions that contradict each other.
+  /// Prints whether each claim in the files follows from a proved one.
   private static func report(
-    claimsOf paths: [String], among proved: [Claim], _ output: Output
+    claimsOf paths: [String], among claims: [Claim], _ output: Output
   ) throws -> Bool {
     guard !paths.isEmpty else { return true }
-    let findings = Dictionary(proved.map { ($0.theorem, $0.expectation.finding) }) { first, _ in
-      first
-    }
-    let contradictions = proved.compactMap(ClaimContent.init)
-    func finding(on claim: Claim) -> String? {
-      if let finding = findings[claim.theorem] { return finding }
-      guard let content = ClaimContent(claim) else { return nil }
-      return contradictions.contains { $0.isPart(of: content) } ? claim.expectation.finding : nil
-    }
+    let proved = ProvedClaims(claims)
     let claims = try paths.flatMap { try GivenClaim.readValid($0, budget: Claim.defaultBudget) }
-      .map { (name: $0.name, finding: finding(on: $0.file.claim)) }
+      .map { (name: $0.name, finding: proved.finding(on: $0.file.claim)) }
     output.line()
     output.show(
       claims.map { name, finding -> [Fact] in

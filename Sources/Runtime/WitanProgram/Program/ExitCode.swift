@@ -11,6 +11,8 @@ package enum ExitCode: Int32, CaseIterable, Sendable {
   case liveness = 4
   /// A failure of the environment: a full disk, a missing library.
   case environment = 5
+  /// Nothing wrong was found, but the sources don't suffice to answer the question.
+  case unanswered = 6
 
   /// The code of a run. Safety takes precedence over liveness, and that over the limits on
   /// resources.

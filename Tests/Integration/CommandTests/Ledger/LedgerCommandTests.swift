@@ -23,6 +23,7 @@ struct LedgerCommandTests {
     }
     #expect(try verify(under: state.root.hex).code == .success)
     #expect(verify(under: String(repeating: "1", count: 64)).code == .bad)
+    #expect(Session(line: "client --genesis \(genesis) verify \(file)").code == .unanswered)
     proof[proof.count - 9] ^= 1
     try TextFile.write(proof, to: file)
     #expect(try verify(under: state.root.hex).code == .bad)

@@ -57,6 +57,21 @@ struct ProvedClaimTests {
     #expect(try bank.total() == 0)
   }
 
+  @Test("A theorem about a function that may not terminate is new only once")
+  func recursiveTheorem() throws {
+    var bank = try Bank()
+    let script = "(define-fun-rec f ((n Int)) Int (f (f n)))(assert (< (f 1) (f 1)))"
+    for (number, isFirst) in [true, false].enumerated() {
+      let signed = try claim(bank, "a", script + " ; attempt \(number)")
+      #expect(Z3Solver().ruling(on: signed.claim).isProved)
+      #expect(try bank.ask(1, .prove(signed)) == .done)
+      guard case .proof(let proved)? = try bank.ledger.record(.proof(signed.claim.digest)) else {
+        throw LedgerError.unproved
+      }
+      #expect(proved.isFirst == isFirst)
+    }
+  }
+
   @Test("A request is admitted only if its claims are proved")
   func admits() throws {
     var bank = try Bank()

@@ -52,8 +52,8 @@ struct ReductionTests {
       let index = draw.integer(in: 0...other.count - 1)
       other[index] = draw.integer(in: 0...Self.meanings[index].count - 1)
       let receipt = try script(other, [assertions[0]])
-      guard let part = ClaimContent(receipt), let whole = ClaimContent(file) else { return }
-      let isAccepted = part.isPart(of: whole)
+      guard ClaimContent(receipt) != nil, ClaimContent(file) != nil else { return }
+      let isAccepted = ProvedClaims([receipt]).finding(on: file) != nil
       // The text for a named assertion depends on whether another one uses its name.
       #expect(isAccepted || other != choices || choices.last == 1)
       guard Z3Solver().ruling(on: receipt).isProved else { return }
@@ -62,6 +62,56 @@ struct ReductionTests {
       draw.cover(atLeast: 0.1, "a proved part was accepted", when: isAccepted)
       draw.cover(atLeast: 0.01, "another meaning made the file false", when: isFalse)
     }
+  }
+
+  /// Ways to introduce a function, each with an equal one that Z3 can decide. Witan can show that the
+  /// second terminates, but not that the last two do.
+  private static let recursions = [
+    ("(declare-fun f (Int) Int)", "(declare-fun f (Int) Int)"),
+    (
+      "(define-fun-rec f ((n Int)) Int (ite (> n 0) (f (- n 1)) 7))",
+      "(define-fun f ((n Int)) Int 7)"
+    ),
+    (
+      "(define-fun-rec f ((n Int)) Int (ite (> n 100) (- n 10) (f (f (+ n 11)))))",
+      "(define-fun f ((n Int)) Int (ite (> n 100) (- n 10) 91))"
+    ),
+    (
+      "(define-fun-rec f ((n Int)) Int (ite (> n 4) 0 (f (f (+ n 5)))))",
+      "(define-fun f ((n Int)) Int 0)"
+    ),
+  ]
+
+  @Test(.cases(60)) func `a file is never taken as satisfiable if Z3 finds a contradiction`() {
+    property { draw in
+      let (own, decidable) = Self.recursions[draw.integer(in: 0...3)]
+      let other = Self.recursions[draw.integer(in: 0...1)].0
+      let assertion = "(assert (= (f \(draw.pick([1, 101]) ?? 1)) \(draw.pick([7, 91]) ?? 7)))"
+      draw.record(own + other + assertion)
+      guard let witness = try Z3Solver().witness(of: Script(other + assertion), budget: 200_000)
+      else { return }
+      let claims = try [(other, witness), (own, [])].map {
+        try Claim("a", script: Array(($0 + assertion).utf8), expectation: .satisfiable(witness: $1))
+      }
+      guard Z3Solver().ruling(on: claims[0]).isProved else { return }
+      let isAccepted = ProvedClaims([claims[0]]).finding(on: claims[1]) != nil
+      let isFalse = try Z3Solver().ruling(on: claim(decidable + assertion)).isProved
+      #expect(!(isAccepted && isFalse))
+      #expect(isAccepted || own != other)
+      draw.cover(atLeast: 0.1, "the definition made the file false", when: isFalse)
+    }
+  }
+
+  @Test func `a finding has no witness, whose names may mean something else in the file`() throws {
+    func script(_ first: String, _ second: String) -> [UInt8] {
+      Array("(declare-const \(first) Int)(declare-const \(second) Int)(assert (= \(first) 5))".utf8)
+    }
+    let witness = Array("(define-fun debt () Int 5)(define-fun income () Int 900)".utf8)
+    let proved = try Claim(
+      "a", script: script("debt", "income"), expectation: .satisfiable(witness: witness))
+    let file = try Claim(
+      "a", script: script("income", "debt"), expectation: .satisfiable(witness: []))
+    #expect(ProvedClaims([proved]).finding(on: file) == "its assertions can all hold")
   }
 
   @Test(arguments: [
