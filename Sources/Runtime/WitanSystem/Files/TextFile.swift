@@ -95,8 +95,10 @@ package enum TextFile {
   }
 
   private static func syncName(_ path: String) throws {
-    // A folder that may be written but not read can't be synced.
-    guard let code = Descriptor.syncFolder(containing: path), code != WITAN_EACCES else { return }
+    // A folder that may be written but not read can't be synced, and some shared file systems sync none.
+    guard let code = Descriptor.syncFolder(containing: path), code != WITAN_EACCES,
+      code != WITAN_EINVAL
+    else { return }
     throw WitanError(path, cannot: "sync the folder of", code: code)
   }
 

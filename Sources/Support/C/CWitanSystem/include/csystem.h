@@ -12,7 +12,7 @@
 // MARK: Errors
 
 extern const int WITAN_EACCES, WITAN_EAGAIN, WITAN_EBADF, WITAN_EDQUOT, WITAN_EEXIST, WITAN_EFBIG, WITAN_EINTR, WITAN_EIO,
-    WITAN_EMFILE, WITAN_ENFILE, WITAN_ENOENT, WITAN_ENOSPC;
+    WITAN_EINVAL, WITAN_EMFILE, WITAN_ENFILE, WITAN_ENOENT, WITAN_ENOSPC;
 int witan_errno(void);
 const char *witan_strerror(int code);
 /// Whether an error comes from a wrong path, and not from the disk.
