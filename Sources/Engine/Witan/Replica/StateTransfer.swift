@@ -68,7 +68,7 @@ struct StateTransfer: Sendable {
   private var arrived = 0
   private var invalidSenders: Set<ReplicaID> = []
   private var pick = 0
-  /// The peer that offered the target in its manifest, and so should have the state. It gets the
+  /// The peer that offered the target in its manifest, or has answered a probe, and so should have the state. It gets the
   /// first `breadth` queries, which cover all of a small state. Nil once it fails to answer.
   private var source: ReplicaID?
   private var askedOfSource = 0
@@ -266,7 +266,10 @@ struct StateTransfer: Sendable {
     else { return nil }
     probedAt = now
     probes = probes &+ 1
-    let peer = Self.peer(at: probes, among: candidates)
+    // Take every second peer in turn, because the only one with the page may have little voting power.
+    let peer =
+      probes.isMultiple(of: 2)
+      ? candidates[probes / 2 % candidates.count].id : Self.peer(at: probes / 2, among: candidates)
     mayRedirect.insert(peer)
     return (StateQuery(pages: [page], knownEpoch: knownEpoch), peer)
   }
@@ -321,6 +324,9 @@ struct StateTransfer: Sendable {
       else { return nil }
       unanswered[peer] = nil
       timeouts = 0
+      // It may be the only peer that has the other missing pages too.
+      source = peer
+      askedOfSource = 0
       return true
     }
     let request = requests.remove(at: index)
