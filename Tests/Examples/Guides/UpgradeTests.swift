@@ -248,8 +248,12 @@ private struct UpgradeTests {
     try await running.value
 
     let history = try History(Shop(), genesis: genesis, folders: paths)
-    #expect(try history.rehearse().isSame)
+    #expect(try history.rehearse().verdict == .passed)
     try await attack(Shop(), .beginning(with: history.state()))
+    try await attack(
+      Shop(), .beginning(with: history.state()),
+      .invariant("the recorded items are there") { $0[Shop.items.all].count == 3 },
+      steps: [Step(by: "ada", .price(item: 1, euros: 4))])
     #expect(try history.rehearse().comparedTransactions == 3)
     var incomplete = history
     incomplete.lastBlock = 1_000

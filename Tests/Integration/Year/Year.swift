@@ -227,8 +227,9 @@ import WitanProgram
   private func verifyHistory(upTo certified: SequenceNumber?, with journals: [String]) throws {
     let start = ContinuousClock.now
     let report = try history(Release<Release<Release<NoApplication>>>(), with: journals).verify()
-    guard report.problems.isEmpty, report.lastCertified >= certified ?? SequenceNumber(.max) else {
-      fail("the history should reach block \(certified as Any): \(report.problems) \(report)")
+    guard report.verdict == .verified, report.lastCertified >= certified ?? SequenceNumber(.max)
+    else {
+      fail("the history should reach block \(certified as Any): \(report)")
     }
     print("verified in \((.now - start).components.seconds) s: \(report)")
   }
@@ -244,7 +245,7 @@ import WitanProgram
   /// Tries the second revision on the running network's history.
   private func rehearse() throws {
     let rehearsal = try history(Release<Release<NoApplication>>()).rehearse()
-    guard rehearsal.isSame, rehearsal.comparedTransactions > 0 else { fail("\(rehearsal)") }
+    guard rehearsal.verdict == .passed else { fail("\(rehearsal)") }
     print(rehearsal)
   }
 

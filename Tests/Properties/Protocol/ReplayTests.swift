@@ -24,7 +24,7 @@ import WitanTesting
       }
       // A restart may compact a journal, so all of them can lack a block.
       let report = verifier.report
-      #expect(report.problems.filter { !"\($0)".contains("lacking") } == [])
+      #expect(report.problems == [])
       #expect(report.lastExecuted == report.lastBlock)
       draw.cover(
         atLeast: 0.3, "a certified state was compared", when: report.lastCertified >= first)

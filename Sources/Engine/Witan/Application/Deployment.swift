@@ -10,6 +10,8 @@ public struct Deployment: Sendable {
     /// The type of its claims, if it has any.
     let obligation: (any Provable.Type)?
     let commandType: any (Codable & Sendable).Type
+    let eventType: any (Decodable & Sendable).Type
+    let alarmType: any (Decodable & Sendable).Type
     private let droppedTables: [[UInt8]]
 
     static let missing = Revision(NoApplication())
@@ -19,6 +21,8 @@ public struct Deployment: Sendable {
       settings = App.settings
       obligation = App.hasClaims ? App.Obligation.self : nil
       commandType = App.Command.self
+      eventType = App.Event.self
+      alarmType = App.Alarm.self
       droppedTables = App.droppedTables
     }
 
@@ -147,6 +151,14 @@ public struct Deployment: Sendable {
   var latestCommandType: any (Codable & Sendable).Type { revisions[0].commandType }
 
   var revisionNumbers: [Int] { revisions.map(\.settings.revision) }
+
+  /// The tables of the revision that is in effect.
+  var currentTables: [TableLayout] { current.settings.tables }
+
+  /// The types in which that revision reads stored events and alarms.
+  var currentTypes: (event: any Decodable.Type, alarm: any Decodable.Type) {
+    (current.eventType, current.alarmType)
+  }
 
   /// Nil if this program contains the revision that is in effect. Otherwise it says which revision
   /// the program lacks, and so can't execute blocks.

@@ -67,7 +67,7 @@ public struct EventBatch<Event: Codable & Sendable>: Codable, Sendable {
 }
 
 /// Successive events of one request, in one row of the state.
-private struct EventRow: Canonical {
+struct EventRow: Canonical {
   var last: EventCursor
   let time: Timestamp
   var events: [[UInt8]] = []

@@ -48,6 +48,8 @@ public struct HistoryEntry: Sendable {
   public internal(set) var events: [Value] = []
   /// The rows of tables that were written or deleted.
   package internal(set) var changes: [StateMap.Change] = []
+  /// The tables of the revision that wrote them.
+  package internal(set) var tables: [TableLayout] = []
   /// The digest of the request, and the index of the first command in it.
   var place: (request: Digest, index: Int)?
 

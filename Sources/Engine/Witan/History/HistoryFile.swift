@@ -19,12 +19,18 @@ package struct HistoryFile: Sendable {
     self.read = read
   }
 
+  static func folder(of path: String) -> String {
+    String(path[..<(path.lastIndex(of: "/") ?? path.endIndex)])
+  }
+
+  /// The memory that is charged for a record of this size, because even an empty one takes some.
+  package static func footprint(ofRecord bytes: Int) -> Int { bytes + 128 }
+
   /// Decodes the blocks that are in order and the certificates, and reports what else is wrong with
   /// the file. Signatures aren't checked.
-  func records(of network: Digest, report: (HistoryReport.Problem) -> Void) throws
+  func records(in content: Content, of network: Digest, report: (HistoryReport.Problem) -> Void)
     -> [HistoryRecord]
   {
-    let content = try read()
     var expected = first
     func complain(_ text: String) { report(.init(file: path, block: expected, text: text)) }
     if let header = content.records.first,

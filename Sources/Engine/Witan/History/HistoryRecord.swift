@@ -5,11 +5,12 @@
 // Read the other files in this order:
 //
 // 1. Writing: `HistoryBacklog` (what a node appends, and what its journal must keep meanwhile).
-// 2. Checking the order: `HistoryChain` (merges the files of several nodes, and trusts none) and
-//    `HistoryFile` (one of those files).
+// 2. Checking the order: `HistoryChain` (merges the files of several nodes, and trusts none),
+//    `HistoryFile` (one of those files) and `HistoryStart` (the state of a backup).
 // 3. Executing: `Replay` (executes blocks as a replica does), `HistoryEntry` (what a block did),
 //    `HistoryVerifier` (joins the chain and the replay) and `HistoryReport` (its conclusion).
-// 4. Trying the next revision: `Rehearsal`.
+// 4. Trying the next revision: `Rehearsal` (the result), `HistoryVerifier+Rehearsing` (the work) and
+//    `ExpectedDifferences` (what the developer exempts).
 
 /// An item in a file of history. Blocks are in ascending order. Each other record follows the block
 /// that it is about, although further blocks may lie in between.

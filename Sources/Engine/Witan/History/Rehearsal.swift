@@ -1,23 +1,48 @@
+internal import WitanText
+
 /// The result of trying an application's next revision on a network's real state and commands.
 public struct Rehearsal: Sendable, CustomStringConvertible {
+  public enum Verdict: String, Sendable {
+    /// The migration succeeds, and each comparison that was asked for has found no difference.
+    case passed
+    /// Nothing differs, but the history doesn't suffice for a comparison.
+    case unanswered
+    case failed
+  }
+
   /// The migration of the history's last state.
   public struct Migration: Sendable {
     /// The number of blocks, which is more than one if `migrate` leaves its work to alarms.
     public internal(set) var blocks = 0
     /// The time that they took on this machine, without saving the state.
     public internal(set) var time = Duration.zero
-    public internal(set) var writtenRows = 0
-    /// The names of the tables that have changed.
-    public internal(set) var tables: [String] = []
+    /// Each table before and after the migration, by name.
+    public internal(set) var tables: [TableComparison] = []
     /// The reason why the migration or one of its alarms has failed, or nil.
     public internal(set) var failure: String?
+    /// What the next revision can't decode afterwards, like "3 of the pending alarms".
+    public internal(set) var unreadable: [String] = []
     package internal(set) var failedRow: FailedRow?
+    /// The tables of the revision before the migration.
+    package internal(set) var formerTables: [TableLayout] = []
   }
 
   package struct FailedRow: Sendable {
     package let key: [UInt8]
     /// Whether this is the highest row that was written before the failure, and not its cause.
     package let isLastWritten: Bool
+  }
+
+  /// A table in two states.
+  public struct TableComparison: Sendable {
+    public let name: String
+    /// Its number of rows in the first state, and in the second.
+    public internal(set) var rows = (first: 0, second: 0)
+    /// The number of keys that have a row in only one state, or different values in both.
+    public internal(set) var differingRows = 0
+    /// The first of these, with the value in each state.
+    package internal(set) var examples: [(key: [UInt8], first: [UInt8]?, second: [UInt8]?)] = []
+    var equalRows = 0
   }
 
   /// A recorded transaction that the next revision executes differently.
@@ -29,195 +54,71 @@ public struct Rehearsal: Sendable, CustomStringConvertible {
     public let table: String?
   }
 
-  /// The number of differences that are kept. Later ones often follow from the first.
-  static let differenceLimit = 10
-
   public let revision: Int
+  /// What was verified of the history.
+  public internal(set) var history: HistoryReport
+  /// The tables and fields that were allowed to differ.
+  public let expectedDifferences: [String]
   public internal(set) var migration = Migration()
   /// The number of transactions that ran under both revisions, and the block at which they began.
   public internal(set) var comparedTransactions = 0
   public internal(set) var firstComparedBlock: SequenceNumber?
   /// The reason why the state before that block couldn't be migrated, or nil.
   public internal(set) var earlierFailure: String?
+  /// The first transactions that differ. Later ones often follow from them.
   public internal(set) var differences: [Difference] = []
+  /// The tables that differ between the migrated last state, which is the first, and the state that
+  /// executing the history under the next revision gives.
+  public internal(set) var differingTables: [TableComparison] = []
+  /// The comparisons for which the history doesn't suffice, each with its remedy.
+  public internal(set) var unanswered: [String] = []
+  /// The rows that are the same as before the first compared block, unless that is the network's first.
+  /// Both states have them from the migration, so the comparison says nothing about them.
+  public internal(set) var uncheckedRows = 0
 
-  /// Whether both migrations have succeeded, and all transactions had the same effects.
-  public var isSame: Bool {
-    migration.failure == nil && earlierFailure == nil && differences.isEmpty
+  public var verdict: Verdict {
+    guard migration.failure == nil, migration.unreadable.isEmpty, earlierFailure == nil,
+      differences.isEmpty,
+      differingTables.isEmpty
+    else { return .failed }
+    return unanswered.isEmpty ? .passed : .unanswered
   }
 
-  public var description: String {
-    if let failure = migration.failure {
-      return "The migration to revision \(revision) fails: \(failure)."
-    }
-    let migrates = "The migration to revision \(revision) succeeds"
+  /// One sentence for each thing that was established or left open, and the verdict.
+  package var lines: [String] {
+    var lines = [
+      "The migration to revision \(revision) "
+        + (migration.failure.map { "fails: \($0)." } ?? "ends without an error.")
+    ]
+    lines += migration.unreadable.map { "Afterwards, that revision can't decode \($0)." }
     if let earlierFailure {
-      return
-        "\(migrates), but no commands were compared, because it fails on their first state: \(earlierFailure)."
+      lines.append("It fails on the state before the compared blocks: \(earlierFailure).")
+    } else if let first = firstComparedBlock, migration.failure == nil {
+      lines += comparisons(from: first)
+    } else if unanswered.isEmpty {
+      lines.append("Nothing was compared.")
     }
-    guard let first = differences.first else {
-      return comparedTransactions == 0
-        ? "\(migrates); there were no recorded commands to compare."
-        : "\(migrates), and \(comparedTransactions) recorded transactions have the same results, events and unmigrated rows."
+    if !expectedDifferences.isEmpty {
+      lines.append("Allowed to differ: \(expectedDifferences.listed(by: "and")).")
     }
-    return "\(migrates), but a command of block \(first.recorded.block) has another effect."
-  }
-}
-
-/// A copy of a replay's application that runs the program's latest revision.
-private struct Trial {
-  var application: Deployment
-  private var isMigrated = false
-
-  init(_ application: Deployment) { self.application = application }
-
-  /// Executes a block. The first one begins with the migration.
-  mutating func execute(_ input: BlockInput, under governance: Governance) -> (
-    TransactionLog, BlockOutput
-  ) {
-    var input = input
-    if !exchange(&isMigrated, with: true), input.change == nil {
-      input.change = (governance.voters, governance.parameters)
-    }
-    input.change?.parameters.revision = UInt32(clamping: application.settings.revision)
-    let log = TransactionLog(of: input.header)
-    input.log = log
-    return (log, application.execute(input))
-  }
-}
-
-extension HistoryVerifier {
-  /// Alarms that keep setting each other would otherwise never end.
-  private static let migrationBlockLimit = 100_000
-
-  /// Verifies the rest of the history, and executes it under the latest revision too: from the first
-  /// block of the revision before that, but not before `first`. Then migrates the last state.
-  ///
-  /// Nil if that state can't be reached, or already has the latest revision. `uptime` reads a clock.
-  package mutating func rehearse(
-    from first: SequenceNumber, scratch: any PageStore, uptime: () -> Micros,
-    progress: (SequenceNumber) throws -> Void
-  ) throws -> Rehearsal? {
-    guard let revisions = replay?.application.revisionNumbers, revisions.count > 1 else {
-      return nil
-    }
-    isListing = true
-    var rehearsal = Rehearsal(revision: revisions[0])
-    var copy: (trial: Trial, store: ReplayStore)?
-    while let block = try nextBlock() {
-      try progress(block.header.height)
-      guard let governance = replay?.governance else { return nil }
-      if rehearsal.firstComparedBlock == nil, block.header.height >= first,
-        let application = replay?.application, application.revision == revisions[1]
-      {
-        rehearsal.firstComparedBlock = block.header.height
-        replay?.store.retained = [application.state.savedRoot]
-        copy = (Trial(application), ReplayStore(scratch, over: application.state.reader.source))
-      }
-      guard let step = try execute(block) else { return nil }
-      guard var (trial, store) = copy.take() else { continue }
-      let (log, output) = trial.execute(step.execution.input, under: governance)
-      if let error = output.migrationError {
-        rehearsal.earlierFailure = printable(error)
-        continue
-      }
-      rehearsal.compare(step.entries, with: log.entries)
-      if step.checkpoint != nil { try trial.save(in: &store, after: step.execution) }
-      copy = (trial, store)
-    }
-    guard let replay, replay.application.missingSupport == nil,
-      replay.application.revision < revisions[0]
-    else { return nil }
-    rehearsal.migration = try Self.migrate(replay, uptime: uptime)
-    let tables = rehearsal.migration.tables
-    rehearsal.differences = Array(
-      rehearsal.differences.filter { $0.table.map(tables.contains) != true }.prefix(
-        Rehearsal.differenceLimit))
-    return rehearsal
+    lines.append("A history has no reads, so queries and permissions weren't tried.")
+    return lines + unanswered.map { "Unanswered: \($0)" } + ["Verdict: \(verdict.rawValue)"]
   }
 
-  private static func migrate(_ replay: Replay, uptime: () -> Micros) throws -> Rehearsal.Migration
-  {
-    var trial = Trial(replay.application)
-    var migration = Rehearsal.Migration()
-    var tables: Set<String> = []
-    let began = uptime()
-    repeat {
-      migration.blocks += 1
-      let header = BlockHeader(
-        height: replay.block.advanced(by: UInt64(migration.blocks)), previous: .zero, proposer: 0,
-        timestamp: replay.time, epoch: replay.epoch, payload: .zero)
-      let (log, output) = trial.execute(
-        BlockInput(header, under: replay.governance.parameters), under: replay.governance)
-      migration.failure = output.migrationError.map(printable) ?? output.alarmFailures.first
-      migration.failedRow = log.failedRow
-      for entry in log.entries {
-        if case .begin = entry.kind { continue }
-        migration.writtenRows += entry.changes.count
-        tables.formUnion(entry.changes.map { RowRange(prefix: $0.key).table })
-      }
-      if migration.blocks == migrationBlockLimit { migration.failure = "its alarms don't end" }
-    } while migration.failure == nil
-      && trial.application.state.alarmDeadline ?? .distantFuture <= replay.time
-    guard trial.application.state.reader.failures == 0 else { throw StateError.storeLost }
-    migration.time = Duration(uptime() - began)
-    migration.tables = tables.sorted()
-    return migration
-  }
-}
-
-extension Trial {
-  fileprivate mutating func save(in store: inout ReplayStore, after execution: Execution) throws {
-    guard application.state.reader.failures == 0 else { throw StateError.storeLost }
-    var maps = [application.state]
-    maps[0].freeze(as: execution.sequence.rawValue, deltaThreshold: Int(execution.deltaThreshold))
-    _ = try store.save(&maps, at: execution.sequence)
-    application.state = maps[0]
-  }
-}
-
-extension Rehearsal {
-  private struct Place: Hashable {
-    let request: Digest
-    let index: Int
-
-    init?(of entry: HistoryEntry) {
-      guard let (request, index) = entry.place else { return nil }
-      self.request = request
-      self.index = index
-    }
+  private func comparisons(from first: SequenceNumber) -> [String] {
+    let range = "blocks \(first) to \(history.lastBlock)"
+    let tables = differingTables.map(\.name.quoted).listed(by: "and")
+    let rest = expectedDifferences.isEmpty ? "" : ", apart from what may differ"
+    let lines = [
+      differences.first.map { "A command of block \($0.recorded.block) has another effect." }
+        ?? "The transactions of \(range) have the same results and events.",
+      differingTables.isEmpty
+        ? "Executing \(range) under revision \(revision) gives the same rows as the migration\(rest)."
+        : "Executing \(range) under revision \(revision) gives other rows than the migration, in \(tables).",
+    ]
+    guard uncheckedRows > 0 else { return lines }
+    return lines + ["Rows from before block \(first) aren't checked; there are \(uncheckedRows)."]
   }
 
-  /// It isn't known yet which tables the migration changes, so each table keeps its own first
-  /// differences.
-  fileprivate mutating func compare(_ recorded: [HistoryEntry], with rehearsed: [HistoryEntry]) {
-    let others = Dictionary(rehearsed.compactMap { entry in Place(of: entry).map { ($0, entry) } })
-    { first, _ in first }
-    for entry in recorded {
-      guard let place = Place(of: entry), case .commands(_, let result) = entry.kind else {
-        continue
-      }
-      comparedTransactions += 1
-      let other = others[place]
-      var differing: [String?] = [nil]
-      if let other, case .commands(_, result) = other.kind, other.events == entry.events {
-        differing =
-          entry.changes == other.changes
-          ? [] : Self.tables(differingIn: entry.changes, other.changes)
-      }
-      for table in differing
-      where differences.count(where: { $0.table == table }) < Self.differenceLimit {
-        differences.append(Difference(recorded: entry, rehearsed: other, table: table))
-      }
-    }
-  }
-
-  private static func tables(differingIn one: [StateMap.Change], _ other: [StateMap.Change])
-    -> [String]
-  {
-    let groups = [one, other].map { Dictionary(grouping: $0) { RowRange(prefix: $0.key).table } }
-    return Set((one + other).map { RowRange(prefix: $0.key).table }).sorted().filter {
-      groups[0][$0] != groups[1][$0]
-    }
-  }
+  public var description: String { lines.joined(separator: "\n") }
 }

@@ -104,6 +104,7 @@ struct Replay: Sendable {
     time = next.header.timestamp
     let execution = plan.execution.completed(by: result)
     var entries = log.map { $0.entries + otherEntries(of: execution, replies, before) } ?? []
+    for index in entries.indices { entries[index].tables = application.currentTables }
     let checkpoint = execution.isCheckpoint ? try takeCheckpoint(after: execution) : nil
     if let checkpoint, checkpoint.epoch > epoch {
       epoch = checkpoint.epoch

@@ -19,6 +19,9 @@ public struct History: Sendable {
   public var trusted: TrustedCheckpoint?
   /// The block at which to stop. By default the last one.
   public var lastBlock: SequenceNumber?
+  /// Whether `verify` and `entries` check only the order and the signatures of the blocks. They then
+  /// execute nothing, and so need no former revision.
+  public var checksOnlyOrder = false
   /// The folder below which the state is stored meanwhile. By default that of temporary files.
   public var scratchFolder = witan_getenv("TMPDIR").map { String(cString: $0) } ?? "/tmp"
   /// Gets the number of each block. An error that it throws ends the call.
@@ -32,6 +35,8 @@ public struct History: Sendable {
 
   /// No node finishes a larger file, even with the largest blocks.
   private static let fileLimit = 256 << 20
+  /// The number of files in one folder. That many hold a terabyte, or the days of 179 years.
+  private static let nameLimit = 1 << 16
 
   /// `folders` have files of history. A data folder or a backup adds the blocks of its journal.
   public init<App: ReplicatedApplication>(_ application: App, genesis: Genesis, folders: [String])
@@ -50,14 +55,19 @@ public struct History: Sendable {
     self.folders = folders
   }
 
-  /// Checks all signatures, executes the blocks, and compares each state with the certified one.
-  /// What is wrong with the history is in the report. Throws if a folder can't be used.
-  public func verify() throws -> HistoryReport { try read(listing: false) { _ in }.report }
+  /// Checks all signatures, executes the blocks, and compares each state with the certified one. Only
+  /// the verdict `.verified` means that all of that has succeeded. Throws if a folder can't be used.
+  public func verify() throws -> HistoryReport {
+    var report = try read(listing: false) { _ in }.report
+    report.requireBlocks()
+    return report
+  }
 
-  /// What each block did, in order. If the history has any problem, the last element is a
-  /// `HistoryError`. The commands before it were still decided, and signed by their senders.
+  /// What each block did, in order. Unless the history is verified, the last element is a
+  /// `HistoryError`. Rely on the entries only once the sequence has ended without one: a trusted
+  /// checkpoint reveals a forgery only at its own block.
   public func entries() throws -> some Sequence<Result<HistoryEntry, any Error>> {
-    var verifier: HistoryVerifier? = try makeVerifier()
+    var verifier: HistoryVerifier? = try makeVerifier(executing: !checksOnlyOrder)
     verifier?.isListing = true
     var entries: ArraySlice<HistoryEntry> = []
     return AnyIterator { [progress] in
@@ -67,7 +77,9 @@ public struct History: Sendable {
           try progress(verifier?.report.lastBlock ?? 0)
         }
         if let entry = entries.popFirst() { return .success(entry) }
-        try verifier.take().map(Self.requireNoProblem)
+        guard var report = verifier.take()?.report else { return nil }
+        report.requireBlocks()
+        try Self.requireVerified(report)
         return nil
       } catch {
         verifier = nil
@@ -76,25 +88,43 @@ public struct History: Sendable {
     }
   }
 
-  /// The state after the last block, for reading it or for a `Sandbox`. Throws a `HistoryError` if
-  /// the history has a problem.
-  public func state() throws -> RecordedState {
-    let verifier = try read(listing: false) { _ in }
-    try Self.requireNoProblem(verifier)
-    guard let state = verifier.state else { throw Self.lackOfRevision(verifier.report) }
-    return state
+  /// The state after the last block, for reading it or for a `Sandbox`. Throws a `HistoryError` unless
+  /// the history is verified.
+  public func state() throws -> RecordedState { try verifiedState().state }
+
+  package func verifiedState() throws -> (state: RecordedState, report: HistoryReport) {
+    var history = self
+    history.checksOnlyOrder = false
+    let verifier = try history.read(listing: false) { _ in }
+    guard let state = verifier.state, verifier.report.verdict == .verified else {
+      throw HistoryError(verifier.report)
+    }
+    return (state, verifier.report)
   }
 
   /// Tries the application's latest revision, which the network doesn't run yet. It migrates the last
-  /// state, and executes the recorded commands from block `first` on under both revisions.
-  public func rehearse(from first: SequenceNumber = 0) throws -> Rehearsal {
-    var verifier = try makeVerifier()
+  /// state, executes the recorded commands under both revisions, and compares their results and the
+  /// rows in which they end. Throws a `HistoryError` unless the history is verified.
+  ///
+  /// - Parameters:
+  ///   - first: The first block to compare. By default the first that ran under the present revision.
+  ///   - names: The tables and fields that may differ, like `"log"` and `"items.since"`.
+  public func rehearse(
+    from first: SequenceNumber? = nil, expectingDifferencesIn names: [String] = []
+  ) throws -> Rehearsal {
+    try rehearse(comparing: .init(from: first, expectingDifferencesIn: names))
+  }
+
+  /// Only migrates the last state to the application's latest revision. A backup is enough for that.
+  public func rehearseMigration() throws -> Rehearsal { try rehearse(comparing: nil) }
+
+  private func rehearse(comparing comparison: HistoryVerifier.Comparison?) throws -> Rehearsal {
+    var verifier = try makeVerifier(executing: true)
     let rehearsal = try verifier.rehearse(
-      from: first, scratch: ScratchPages(below: scratchFolder), uptime: { SystemClock.uptime },
+      comparison, scratch: ScratchPages(below: scratchFolder), uptime: { SystemClock.uptime },
       progress: progress)
-    try Self.requireNoProblem(verifier)
+    try Self.requireVerified(verifier.report)
     if let rehearsal { return rehearsal }
-    guard verifier.state != nil else { throw Self.lackOfRevision(verifier.report) }
     throw WitanError(
       "this program has no revision after the one that the network runs",
       remedy: "use the program with the next revision")
@@ -103,7 +133,7 @@ public struct History: Sendable {
   /// Verifies all blocks, and returns the verifier at their end.
   package func read(listing: Bool, _ take: (HistoryEntry) throws -> Void) throws -> HistoryVerifier
   {
-    var verifier = try makeVerifier()
+    var verifier = try makeVerifier(executing: !checksOnlyOrder)
     verifier.isListing = listing
     while let entries = try verifier.next() {
       try entries.forEach(take)
@@ -112,26 +142,21 @@ public struct History: Sendable {
     return verifier
   }
 
-  private static func requireNoProblem(_ verifier: HistoryVerifier) throws {
-    guard verifier.report.problems.isEmpty else { throw HistoryError(verifier.report) }
-  }
-
-  private static func lackOfRevision(_ report: HistoryReport) -> WitanError {
-    WitanError(
-      "this program lacks \(report.missingRevision.map { "revision \($0)" } ?? "the state's revision")",
-      remedy: "use a program that has it, or begin with a backup from after its end")
+  private static func requireVerified(_ report: HistoryReport) throws {
+    guard report.verdict == .verified else { throw HistoryError(report) }
   }
 
   // MARK: Sources
 
-  private func makeVerifier() throws -> HistoryVerifier {
+  private func makeVerifier(executing: Bool) throws -> HistoryVerifier {
     let start = try backup.map { path in
       let source = try DataFolder(path, on: system, limits: .init()).readSource(
         includingDistrusted: false)
-      guard let start = HistoryVerifier.Start(source, of: genesis, trusted: trusted, scheme: scheme)
+      guard let start = HistoryStart(source, of: genesis, trusted: trusted, scheme: scheme)
       else {
         throw WitanError(
-          "it has no whole state that this network has certified",
+          "it has no whole state that this network has certified"
+            + (trusted == nil ? "" : ", before the trusted checkpoint or following from it"),
           remedy: "check it with witan node doctor, and that the genesis is its network's", in: path
         )
       }
@@ -150,17 +175,11 @@ public struct History: Sendable {
         "the application's first state isn't the one that the genesis names",
         remedy: "start it as the members do")
     }
-    let verifier = HistoryVerifier(
+    return HistoryVerifier(
       try folders.flatMap(files), of: genesis, application: application, from: start,
-      trusted: trusted,
-      upTo: lastBlock, scratch: try ScratchPages(below: scratchFolder), scheme: scheme,
+      trusted: trusted, upTo: lastBlock,
+      scratch: executing ? try ScratchPages(below: scratchFolder) : nil, scheme: scheme,
       inParallel: Self.inParallel)
-    if let lastBlock, lastBlock < verifier.report.lastBlock {
-      throw WitanError(
-        "block \(lastBlock) is before the first state, which follows block \(verifier.report.lastBlock)",
-        remedy: "begin with an earlier backup, or with the genesis")
-    }
-    return verifier
   }
 
   /// The files that look like history, but aren't read, because their names aren't those of this
@@ -185,6 +204,11 @@ public struct History: Sendable {
   private func files(in path: String) throws -> [HistoryFile] {
     let folder = DataFolder(path, on: system, limits: .init())
     let all = try system.names(in: path)
+    guard all.count <= Self.nameLimit else {
+      throw WitanError(
+        "it has more than \(Human.count(Self.nameLimit)) files",
+        remedy: "spread them over several folders, or leave this one out", in: path)
+    }
     var files = chosen(among: all).map { name in
       let isOwn = name.network == HistoryFileName.tag(of: genesis.digest)
       return HistoryFile(
@@ -197,7 +221,7 @@ public struct History: Sendable {
       }
     }
     if let name = ["journal", DataFolder.backupName].first(where: all.contains) {
-      files += try journal(name, in: folder)
+      files.append(try journal(name, in: folder))
     } else if files.isEmpty {
       throw WitanError(
         "it has no files of history", remedy: "give the folder of a node's --history", in: path)
@@ -211,24 +235,29 @@ public struct History: Sendable {
     guard let size = folder.system.status(of: folder.file(name))?.size else { return ([], true) }
     guard size <= fileLimit else { return ([], false) }
     var records: [[UInt8]] = []
-    do { try folder.readRecordFile(name) { records += $0 } } catch is WitanError {
-      return (records, false)
-    }
-    return (records, true)
+    // Tiny records take much more room in memory than in the file.
+    var footprint = 0
+    do {
+      try folder.readRecordFile(name) { batch in
+        footprint += batch.reduce(0) { $0 + HistoryFile.footprint(ofRecord: $1.count) }
+        if footprint <= 2 * fileLimit { records += batch }
+      }
+    } catch is WitanError { return (records, false) }
+    return (records, footprint <= 2 * fileLimit)
   }
 
   /// The blocks of a journal. A node that was killed may not have written them to its history.
-  private func journal(_ name: String, in folder: DataFolder) throws -> [HistoryFile] {
+  private func journal(_ name: String, in folder: DataFolder) throws -> HistoryFile {
     let journal = try Self.content(of: name, in: folder).records.compactMap {
       try? Journal.Record(decoding: $0)
     }
     let records = HistoryRecord.all(in: journal, of: genesis)
-    guard let first = records.first(where: { $0.decision != nil }) else { return [] }
-    return [
-      HistoryFile(folder.file(name), from: first.sequence, to: nil) {
-        (records.map(\.encoded), true)
-      }
-    ]
+    guard let first = records.first(where: { $0.decision != nil }) else {
+      return HistoryFile(folder.file(name), from: 1, to: nil) { ([], true) }
+    }
+    return HistoryFile(folder.file(name), from: first.sequence, to: nil) {
+      (records.map(\.encoded), true)
+    }
   }
 
   private static func inParallel(_ work: [@Sendable () -> Void]) {

@@ -16,6 +16,9 @@ struct HistoryCommand: Sendable {
     var since: String?
     var before: String?
     var listsUnrun = false
+    var checksOnlyOrder = false
+    var triesOnlyMigration = false
+    var expectedDifferences: [String]?
     var rows = RowSelection()
   }
 
@@ -25,7 +28,8 @@ struct HistoryCommand: Sendable {
     Command(
       "history", .run, "verify, list and replay the blocks that nodes have kept",
       discussion: [
-        "Nodes keep a history if they run with --history. These commands need no network, and trust no folder."
+        "Nodes keep a history if they run with --history. These commands need no network, and trust no folder.",
+        "They exit with 0 only if the question is answered, with each option that was given. They exit with 1 if the history is altered, with 3 if the network has forked, and with 6 if the folders or this program don't suffice.",
       ],
       examples: [
         Example(
@@ -60,6 +64,10 @@ struct HistoryCommand: Sendable {
     \.rows.words, .text("WORD"), atLeastOne: false, "a table's name, followed by the parts of a key"
   )
 
+  private static let orderOnly = Parameter<Options>.flag(
+    "order-only", \.checksOnlyOrder,
+    "check only the order and the signatures, and execute nothing")
+
   private var row: String { applications[0].isPlainText ? "colour" : "TABLE KEY" }
 
   // MARK: Commands
@@ -68,13 +76,14 @@ struct HistoryCommand: Sendable {
     Command(
       "verify", .run, "check the signatures, and replay the blocks",
       discussion: [
-        "Exits with 1 if a block is missing, altered or foreign, and with 3 if the network has forked."
+        "Exits with 1 if a block is altered or foreign, with 3 if the network has forked, and with 6 if blocks are lacking or can't be executed."
       ],
       options: Options(),
       parameters: Self.sources + [
+        Self.orderOnly,
         .option(
           "archives", \.archives, Self.folders,
-          "nodes' data folders, which may name more members after a fork")
+          "nodes' data folders, which may name more members after a fork"),
       ],
       examples: [
         Example("witan history verify --cluster net", "verifies from the genesis"),
@@ -97,7 +106,7 @@ struct HistoryCommand: Sendable {
       "list", .run, "print who sent which command, and what it did",
       discussion: [
         "It verifies the history meanwhile. With the words of a row, or the first parts of a key, it prints only what has changed those rows.",
-        "Alarms, migrations and changes of the network are listed too. The table shortens keys; --json has them in full.",
+        "Alarms, migrations and changes of the network are listed too. The table shortens keys; --json has them in full, and the rows that each entry has changed.",
       ],
       options: Options(),
       parameters: [Self.words] + Self.sources + [
@@ -111,6 +120,7 @@ struct HistoryCommand: Sendable {
         .flag(
           "not-run", \.listsUnrun,
           "print the commands that blocks held without running them, instead"),
+        Self.orderOnly,
       ],
       examples: [
         Example(
@@ -119,11 +129,16 @@ struct HistoryCommand: Sendable {
           "witan history list --cluster net \(row)", "prints each command that changed one row"),
       ]
     ) { options, output in
-      try run(options, output) { history, application in
+      guard !options.checksOnlyOrder || options.rows.words.isEmpty && !options.listsUnrun else {
+        throw WitanError(
+          "--order-only can't tell which commands have run, or what they have changed",
+          remedy: "leave it out, or list all commands")
+      }
+      return try run(options, output) { history, application in
         let rows = options.rows.words.isEmpty ? nil : try options.rows.resolve(in: application)
         let sender = try options.sender.map(Self.digits)
         var printer = HistoryPrinter(application: application, rows: rows?.range, output: output)
-        let report = try history.read(listing: true) { entry in
+        var report = try history.read(listing: true) { entry in
           guard sender.map({ entry.sender?.hex.hasPrefix($0) == true }) != false,
             entry.block.rawValue >= options.firstBlock ?? 0,
             case let date = Micros(entry.time).date, date >= options.since ?? "",
@@ -136,6 +151,7 @@ struct HistoryCommand: Sendable {
           }
           printer.print(entry)
         }.report
+        Self.requireRange(of: options, in: &report)
         return try conclude(report, options, output, say: output.note)
       }
     }
@@ -156,13 +172,8 @@ struct HistoryCommand: Sendable {
     ) { options, output in
       try run(options, output) { history, application in
         let (table, range) = try options.rows.resolve(in: application)
-        let verifier = try history.read(listing: false) { _ in }
-        let code = try conclude(verifier.report, options, output, say: output.note)
-        guard code == .success else { return code }
-        guard let state = verifier.state else {
-          throw WitanError(
-            "this program can't compute that state", remedy: "use one with the missing revision")
-        }
+        let (state, report) = try history.verifiedState()
+        for line in report.lines { output.note(line.harmless) }
         var cursor: RowCursor?
         var left = options.rows.count ?? .max
         repeat {
@@ -182,14 +193,21 @@ struct HistoryCommand: Sendable {
     Command(
       "rehearse", .run, "try the next revision on the real state and commands",
       discussion: [
-        "It migrates the last state, and executes the recorded commands under both revisions. A --backup alone is enough for the migration.",
-        "Exits with 1 if the migration fails, or a command has another effect.",
+        "It migrates the last state, and executes the recorded commands under both revisions. Their results and events must be equal, and the next revision must end with the rows that the migration gives.",
+        "Exits with 1 if the migration fails or something differs, and with 6 if the history doesn't suffice for the comparison.",
       ],
       options: Options(),
       parameters: Self.sources + [
         .option(
           "from-block", \.firstBlock, .integer(0...UInt64.max),
-          "compare the commands from this block on")
+          "compare the commands from this block on"),
+        .option(
+          "may-differ", \.expectedDifferences,
+          .list(of: .text("NAME"), count: 1...4_096, example: "log,items.since"),
+          "tables, or fields like items.since, that the next revision is meant to fill differently"),
+        .flag(
+          "migration-only", \.triesOnlyMigration,
+          "compare nothing, so that a --backup alone is enough"),
       ],
       examples: [
         Example("witan history rehearse --cluster net", "compares all recorded commands"),
@@ -197,10 +215,55 @@ struct HistoryCommand: Sendable {
           "witan history rehearse --cluster net --from-block 100", "leaves out the older ones"),
       ]
     ) { options, output in
-      try run(options, output) { history, application in
-        let rehearsal = try history.rehearse(from: SequenceNumber(options.firstBlock ?? 0))
+      guard
+        !options.triesOnlyMigration
+          || options.firstBlock == nil && options.expectedDifferences == nil
+      else {
+        throw WitanError(
+          "--migration-only compares nothing", remedy: "leave out --from-block and --may-differ")
+      }
+      return try run(options, output) { history, application in
+        let rehearsal =
+          try options.triesOnlyMigration
+          ? history.rehearseMigration()
+          : history.rehearse(
+            from: options.firstBlock.map { SequenceNumber($0) },
+            expectingDifferencesIn: options.expectedDifferences ?? [])
+        for line in rehearsal.history.findings { output.note(line) }
         HistoryPrinter(application: application, rows: nil, output: output).print(rehearsal)
-        return rehearsal.isSame ? .success : .bad
+        switch rehearsal.verdict {
+        case .passed: return .success
+        case .unanswered: return .unanswered
+        case .failed: return .bad
+        }
+      }
+    }
+  }
+
+  /// A list is complete only if the verified blocks cover the range that was asked for.
+  private static func requireRange(of options: Options, in report: inout HistoryReport) {
+    report.requireBlocks()
+    let earlier = "begin with an earlier backup, or with the genesis"
+    if let first = options.firstBlock.map({ SequenceNumber(max($0, 1)) }) {
+      if first < report.firstBlock {
+        report.leaveUnanswered(
+          "--from-block is before block \(report.firstBlock), with which the history begins",
+          remedy: earlier)
+      } else if first > report.lastBlock {
+        report.leaveUnanswered("--from-block is after the last block", remedy: "add newer files")
+      }
+    }
+    let start = report.backupTime.map { Micros($0).date }
+    let last = report.lastTime.map { Micros($0).date } ?? ""
+    for case (let option, let time?) in [("--since", options.since), ("--before", options.before)] {
+      if let start, start >= time {
+        report.leaveUnanswered("\(option) isn't after the backup's time, \(start)", remedy: earlier)
+      }
+      // A block that the folders lack could still be in the range, unless --to-block excludes it.
+      if last < time, options.lastBlock == nil, report.lastTime != nil {
+        report.leaveUnanswered(
+          "\(option) is after the last block's time, \(last)",
+          remedy: "add newer files, or accept that end with --to-block \(report.lastBlock)")
       }
     }
   }
@@ -239,6 +302,7 @@ struct HistoryCommand: Sendable {
     history.backup = options.backup
     history.trusted = try options.network.checkpoint.map { try TrustedCheckpoint(file: $0) }
     history.lastBlock = options.lastBlock.map { SequenceNumber($0) }
+    history.checksOnlyOrder = options.checksOnlyOrder
     history.scratchFolder = options.scratch ?? history.scratchFolder
     if case let skipped = try history.skippedFiles(), let first = skipped.first {
       let others = skipped.count == 1 ? "" : ", like \(skipped.count - 1) more"
@@ -260,24 +324,28 @@ struct HistoryCommand: Sendable {
     }
   }
 
-  /// Prints the problems, any guilty members, and the report's sentence.
+  /// Prints any guilty members, and the report.
   private func conclude(
     _ report: HistoryReport, _ options: Options, _ output: Output, say: (String) -> Void
   ) throws -> ExitCode {
-    for problem in report.problems { say("\(problem)".harmless) }
     if let fork = report.fork {
       _ = try AuditCommand.reportFork(
         of: fork.certificates, fork.verifier, archives: options.archives ?? [], output)
     }
-    say("\(report)")
-    return report.fork != nil ? .safety : report.problems.isEmpty ? .success : .bad
+    for line in report.lines { say(line.harmless) }
+    switch report.verdict {
+    case .verified: return .success
+    case .unanswered: return .unanswered
+    case .altered: return .bad
+    case .forked: return .safety
+    }
   }
 }
 
 extension HistoryReport {
   fileprivate var json: JSON {
     [
-      "valid": .bool(problems.isEmpty), "firstBlock": .unsigned(firstBlock.rawValue),
+      "verdict": .string(verdict.rawValue), "firstBlock": .unsigned(firstBlock.rawValue),
       "lastBlock": .unsigned(lastBlock.rawValue),
       "lastTime": .optional(lastTime) { .string(Micros($0).date) },
       "lastExecuted": .unsigned(lastExecuted.rawValue),
@@ -291,7 +359,15 @@ extension HistoryReport {
             "text": .string("\($0)"),
           ]
         }),
-      "summary": .string(description),
+      "unanswered": .strings(unanswered),
+      "folders": .array(
+        folders.map {
+          [
+            "path": .string($0.path), "verdict": .string($0.verdict.rawValue),
+            "blocks": .count($0.blocks),
+          ]
+        }),
+      "findings": .strings(findings),
     ]
   }
 }

@@ -31,14 +31,14 @@ struct HistoryPrinter {
       output.line(Self.line("block", "time", "sender", "what"), style: .faint)
     }
     print(entry, changes ?? [], as: nil)
-    output.record(json(of: entry, changes))
+    output.record(json(of: entry, changes ?? entry.changes))
   }
 
-  private func print(_ entry: HistoryEntry, _ changes: [StateMap.Change], as label: String?) {
+  func print(_ entry: HistoryEntry, _ changes: [StateMap.Change], as label: String?) {
     let sender = entry.sender.map { String($0.hex.prefix(Self.senderWidth)) } ?? "-"
     let lines =
       describe(entry.kind).lines + entry.events.map { "  event \(json(of: $0).harmlessText)" }
-      + changes.map(row).map {
+      + changes.map { row($0, among: entry.tables) }.map {
         "  row \($0["key"]?.harmlessText ?? "") = \($0["value"]?.harmlessText ?? "")"
       }
     for (index, text) in lines.enumerated() {
@@ -72,24 +72,25 @@ struct HistoryPrinter {
     JSON(cbor: value.bytes, of: value.type)
   }
 
-  private func json(of entry: HistoryEntry, _ changes: [StateMap.Change]?) -> JSON {
+  func json(of entry: HistoryEntry, _ changes: [StateMap.Change]) -> JSON {
     let origin: JSON = [
       "block": .unsigned(entry.block.rawValue), "time": .string(Micros(entry.time).date),
       "sender": .optional(entry.sender) { .string($0.hex) },
     ]
     var members = origin.members + describe(entry.kind).json.members
     members.append(.init(key: "events", value: .array(entry.events.map(json))))
-    if let changes { members.append(.init(key: "rows", value: .array(changes.map(row)))) }
+    members.append(.init(key: "rows", value: .array(changes.map { row($0, among: entry.tables) })))
     return .object(members)
   }
 
-  /// A row's key and new value, which is null if it was deleted.
-  private func row(_ change: StateMap.Change) -> JSON {
+  /// A row's key and new value, which is null if it was deleted. `tables` are those of the revision that
+  /// wrote it, if that may be a former one.
+  func row(_ change: StateMap.Change, among tables: [TableLayout] = []) -> JSON {
     let range = RowRange(prefix: change.key)
     var list = RowList()
     list.keys = [change.key]
     list.values = [change.value ?? []]
-    let layout = application.tables.first { $0.prefix == range.prefix }
+    let layout = (tables + application.tables).first { $0.prefix == range.prefix }
     let (key, value) =
       layout.flatMap { TableView(layout: $0, application: application).rows(in: list).first }
       ?? (
@@ -166,65 +167,5 @@ struct HistoryPrinter {
         ["kind": "epoch", "epoch": .unsigned(epoch.rawValue), "members": .array(list)]
       )
     }
-  }
-
-  // MARK: Rehearsals
-
-  func print(_ rehearsal: Rehearsal) {
-    let migration = rehearsal.migration
-    let failedRow = migration.failedRow.map { row(StateMap.Change($0.key, nil)) }
-    var facts = [
-      Fact("revision", .count(rehearsal.revision), "revision"),
-      Fact(
-        "failure", .optional(migration.failure, JSON.string),
-        migration.failure == nil ? nil : "failure", nil, .bad),
-    ]
-    if let failedRow {
-      let (key, title) =
-        migration.failedRow?.isLastWritten == true
-        ? ("lastWrittenRow", "after the row") : ("failedRow", "at the row")
-      let place: JSON = ["table": failedRow["table"] ?? .null, "key": failedRow["key"] ?? .null]
-      facts.append(Fact(key, place, title, place.harmlessText))
-    } else if migration.failure == nil {
-      facts += [
-        Fact("blocks", .count(migration.blocks), "blocks of the migration"),
-        Fact(
-          "microseconds", .unsigned(Micros(migration.time).rawValue), "their time",
-          Human.time(nanoseconds: migration.time / .nanoseconds(1))),
-        Fact("rows", .count(migration.writtenRows), "written rows"),
-        Fact(
-          "tables", .strings(migration.tables), "changed tables",
-          migration.tables.isEmpty ? "none" : migration.tables.listed(by: "and")),
-      ]
-    }
-    facts += [
-      Fact("compared", .count(rehearsal.comparedTransactions), "compared transactions"),
-      Fact("summary", .string("\(rehearsal)")),
-    ]
-    output.show(facts)
-    for difference in rehearsal.differences { print(difference) }
-    output.line()
-    output.line("\(rehearsal)")
-  }
-
-  private func print(_ difference: Rehearsal.Difference) {
-    func changes(of entry: HistoryEntry) -> [StateMap.Change] {
-      entry.changes.filter { RowRange(prefix: $0.key).table == difference.table }
-    }
-    let recorded = difference.recorded
-    output.line()
-    output.line(
-      "block \(recorded.block), sender \(recorded.sender?.hex ?? "")"
-        + (difference.table.map { ", table \($0.quoted)" } ?? ""))
-    print(recorded, changes(of: recorded), as: "recorded ")
-    if let rehearsed = difference.rehearsed {
-      print(rehearsed, changes(of: rehearsed), as: "rehearsed")
-    } else {
-      output.line("  rehearsed  it didn't run, because a budget was used up")
-    }
-    output.record([
-      "recorded": json(of: recorded, changes(of: recorded)),
-      "rehearsed": .optional(difference.rehearsed) { json(of: $0, changes(of: $0)) },
-    ])
   }
 }

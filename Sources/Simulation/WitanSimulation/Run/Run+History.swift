@@ -11,14 +11,19 @@ extension Run {
     }
   }
 
+  /// What a backup of a machine would contain now.
+  package func backup(of machine: Int) -> Succession.Source {
+    cluster.machines[machine].disk.remains
+  }
+
   /// A verifier that lists the entries of this network's history.
-  package func historyVerifier(of files: [HistoryFile], trusted: TrustedCheckpoint? = nil)
-    -> HistoryVerifier
-  {
+  package func historyVerifier(
+    of files: [HistoryFile], from start: HistoryStart? = nil, trusted: TrustedCheckpoint? = nil,
+    upTo end: SequenceNumber? = nil, executes: Bool = true
+  ) -> HistoryVerifier {
     var verifier = HistoryVerifier(
-      files, of: cluster.genesis, application: cluster.application, from: nil, trusted: trusted,
-      upTo: nil,
-      scratch: MemoryPages(), scheme: cluster.scheme
+      files, of: cluster.genesis, application: cluster.application, from: start, trusted: trusted,
+      upTo: end, scratch: executes ? MemoryPages() : nil, scheme: cluster.scheme
     ) { jobs in
       for job in jobs { job() }
     }

@@ -1,44 +1,10 @@
 import Witan
 import WitanDraw
-import WitanSimulation
 
 extension FuzzTarget {
   static let history = FuzzTarget(
-    "History", "The history of a network, from nodes that alter, drop and reorder its records.",
+    "History", "A network's history and backups, altered, or forged with retired keys.",
     drawing: HistoryCase.self)
-}
-
-/// The history of a simulated network, in which one member replaces another.
-private struct Recording: Sendable {
-  static let own = try? Recording(seed: 1)
-  static let foreign = try? Recording(seed: 2)
-
-  let run: Run
-  let records: [HistoryRecord]
-  /// The entries of each block, as text.
-  private(set) var blocks: [String] = []
-
-  private init(seed: Int) throws {
-    let scenario = try Scenario(
-      parsing:
-        "seed \(seed)\nreserve 1\nblocks 14\ncheckpoint 2\nwindow 4\nepoch 4\n20ms reconfigure 1 2 3 4\n"
-    )
-    var run = try Run(scenario, isChecked: false, keepsLog: false)
-    records = run.recordHistories(until: scenario.limit)[1]
-    self.run = run
-    let bytes = records.map(\.encoded)
-    blocks = try read([HistoryFile("true", from: 1, to: nil) { (bytes, true) }]).blocks
-  }
-
-  func read(_ files: [HistoryFile]) throws -> (blocks: [String], report: HistoryReport) {
-    var verifier = run.historyVerifier(of: files)
-    var blocks: [String] = []
-    while let entries = try verifier.next() {
-      blocks.append(
-        entries.map { "\($0.sender?.hex ?? "") \($0.time) \($0.kind) \($0.events)" }.joined())
-    }
-    return (blocks, verifier.report)
-  }
 }
 
 /// Copies of one history, each with its own forgeries. A forger can compute the checksums of a file,
@@ -60,9 +26,10 @@ struct HistoryCase: DrawnCase {
   }
 
   private let copies: [Copy]
+  private let forgery: HistoryForgery
 
   init(drawing draw: inout Draw) {
-    let places = 0...max(0, (Recording.own?.records.count ?? 0) - 1)
+    let places = 0...max(0, (HistoryRecording.own?.records.count ?? 0) - 1)
     copies = (0..<draw.integer(in: 1...3)).map { _ in
       Copy(
         fileLength: draw.integer(in: 1...20),
@@ -70,6 +37,7 @@ struct HistoryCase: DrawnCase {
           ($0.integer(in: places), Self.edit(among: places, &$0))
         })
     }
+    forgery = HistoryForgery(drawing: &draw)
   }
 
   private static func edit(among places: ClosedRange<Int>, _ draw: inout Draw) -> Edit {
@@ -83,15 +51,23 @@ struct HistoryCase: DrawnCase {
     }
   }
 
-  var description: String { copies.map { "\($0)" }.joined(separator: "\n") }
+  var description: String { (copies.map { "\($0)" } + ["\(forgery)"]).joined(separator: "\n") }
 
   func check(_ trace: inout StateTrace) throws(FindingError) {
-    guard let own = Recording.own, let foreign = Recording.foreign, own.blocks.count >= 14 else {
+    try checkCopies(&trace)
+    trace.record(UInt64(try forgery.check().lastBlock.rawValue))
+  }
+
+  func checkCopies(_ trace: inout StateTrace) throws(FindingError) {
+    guard let own = HistoryRecording.own, let foreign = HistoryRecording.foreign,
+      own.blocks.count >= 14
+    else {
       throw FindingError("recording", "the simulated network has no history")
     }
     let files = copies.indices.flatMap { self.files(of: $0, own, foreign) }
-    let (blocks, report): ([String], HistoryReport)
-    do { (blocks, report) = try own.read(files) } catch { throw FindingError("error", "\(error)") }
+    let reading = try HistoryRecording.Reading(own.run.historyVerifier(of: files))
+    let blocks = reading.blocks
+    let report = reading.report
 
     try expect(own.blocks.starts(with: blocks), "forgery", "an entry is false: \(report)")
     try expect(report.fork == nil, "fork", "a fork is reported without a quorum's signatures")
@@ -100,10 +76,11 @@ struct HistoryCase: DrawnCase {
       try expect(isWhole, "hidden", "a forged copy hides the true one: \(report.problems)")
     }
     if copies.allSatisfy(\.edits.isEmpty) {
-      try expect(report.problems.isEmpty, "false alarm", "\(report.problems)")
+      try expect(report.verdict == .verified, "false alarm", "\(report.problems)")
     }
     try expect(
-      isWhole || !report.problems.isEmpty, "silent", "blocks are missing, but no problem is named")
+      isWhole || report.verdict != .verified, "silent",
+      "blocks are missing, but no problem is named")
     // With more edits, one could undo another.
     for (index, copy) in copies.enumerated() where copy.edits.count == 1 && isWhole {
       guard case (let record, .flip) = copy.edits[0], own.records[record].decision != nil else {
@@ -115,7 +92,9 @@ struct HistoryCase: DrawnCase {
     trace.record(UInt64(blocks.count) << 8 + UInt64(report.problems.count))
   }
 
-  private func files(of index: Int, _ own: Recording, _ foreign: Recording) -> [HistoryFile] {
+  private func files(of index: Int, _ own: HistoryRecording, _ foreign: HistoryRecording)
+    -> [HistoryFile]
+  {
     let copy = copies[index]
     // Each place holds any number of records, so that an edit doesn't move the others.
     var places = own.records.map { [$0.encoded] }

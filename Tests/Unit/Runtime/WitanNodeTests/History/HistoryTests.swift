@@ -95,7 +95,7 @@ import WitanText
       try history.entries().map { try $0.get() }.filter { $0.changes(Guestbook.text) }.map(\.block)
       .prefix(3).max() ?? 0
     #expect(
-      report.problems == [] && report.lastCertified > early
+      report.verdict == .verified && report.lastCertified > early
         && report.lastExecuted == report.lastBlock)
     #expect(try calls(in: history).texts == sent)
     let kinds = try history.entries().map { try $0.get().kind }
@@ -121,7 +121,7 @@ import WitanText
       #expect(nodes[3].status.skippedHistoryBlocks >= 8)
     }
     let alone = try history(of: [3]).verify()
-    #expect(alone.lastBlock == 0 && "\(alone.problems)".contains("block 1 and all up to"))
+    #expect(alone.verdict == .unanswered && "\(alone)".contains("no folder has a valid block 1,"))
     let (texts, error) = try calls(in: history(of: 0..<4))
     #expect(texts == sent && error == nil)
   }
@@ -213,8 +213,10 @@ import WitanText
     history.backup = "\(network.folder)/backup"
     history.trusted = trusted
     let report = try history.verify()
-    #expect(report.problems == [] && report.firstBlock == saved.next)
+    #expect(report.verdict == .verified && report.firstBlock == saved.next)
     #expect(report.trustedBlock == trusted.certificate.sequence)
+    #expect(try history.state().snapshot[Guestbook.text] == Array(0..<9))
+    history.backup = data
     #expect(try history.state().snapshot[Guestbook.text] == Array(0..<9))
 
     let other = try NodeFixture(1, parameters: network.genesis.parameters)

@@ -100,7 +100,8 @@ private struct Historian {
       var records: [[UInt8]] = []
       try DataFolder("history", on: copy, limits: .init()).readRecordFile(text) { records += $0 }
       let file = HistoryFile(text, from: name.first, to: name.last) { [records] in (records, true) }
-      return try file.records(of: genesis.digest) { Issue.record("\($0)") }.compactMap(\.decision)
+      return try file.records(in: file.read(), of: genesis.digest) { Issue.record("\($0)") }
+        .compactMap(\.decision)
     }
   }
 }
