@@ -159,7 +159,6 @@ struct CallQueue: Sendable {
       }
     }
     if ended.count < calls.count { waiting = calls[ended.count...] + waiting }
-    let previousLimit = limit
     limit = min(Bounds.operations - 1, 2 * (ended.count < calls.count ? ended.count + 4 : limit))
     // Limit the next request to about as many calls as fit into one reply, going by the size of
     // this reply. Calls whose results don't fit aren't executed, and would have to be sent again.
@@ -171,10 +170,7 @@ struct CallQueue: Sendable {
       // long it takes to execute. If it counted as fast, requests would grow with each timeout.
       let timely =
         reply == nil ? calls.count / 2 : batchSize(after: calls.count, in: now - sentAt)
-      // A small request that ends in time is no reason to lower the limit, because few calls happened
-      // to be waiting. Otherwise the next calls would queue behind requests of two.
-      let kept = timely >= calls.count ? min(previousLimit, AdmissionLimits.firstCalls) : 0
-      limit = min(limit, max(2, timely, kept, otherRequests))
+      limit = min(limit, max(2, timely, otherRequests))
     }
     return ended.filter { open.remove($0.tag) != nil }
   }
