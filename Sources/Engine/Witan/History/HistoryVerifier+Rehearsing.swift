@@ -199,9 +199,9 @@ extension Rehearsal {
   fileprivate static func compare(
     _ first: Deployment, _ second: Deployment, _ expected: ExpectedDifferences = .init(names: [])
   ) throws -> [TableComparison] {
-    var tables: [String: TableComparison] = [:]
+    var byName: [String: TableComparison] = [:]
     for layout in first.currentTables + second.currentTables {
-      tables[layout.name] = TableComparison(name: layout.name)
+      byName[layout.name] = TableComparison(name: layout.name)
     }
     var cursors = [first.state.entries(), second.state.entries()]
     func nextRow(_ side: Int) throws -> (key: [UInt8], value: [UInt8])? {
@@ -215,7 +215,7 @@ extension Rehearsal {
       let values = rows.map { $0?.key == key ? $0?.value : nil }
       for side in values.indices where values[side] != nil { rows[side] = try nextRow(side) }
       let name = RowRange(prefix: key).table
-      var table = tables.removeValue(forKey: name) ?? TableComparison(name: name)
+      var table = byName.removeValue(forKey: name) ?? TableComparison(name: name)
       if values[0] != nil { table.rows.first += 1 }
       if values[1] != nil { table.rows.second += 1 }
       if values[0] == values[1] { table.equalRows += 1 }
@@ -225,9 +225,9 @@ extension Rehearsal {
           table.examples.append((key, values[0], values[1]))
         }
       }
-      tables[name] = table
+      byName[name] = table
     }
-    return tables.values.sorted { $0.name < $1.name }
+    return byName.values.sorted { $0.name < $1.name }
   }
 
   /// `unchecked` compares the state before the first compared block with the last one. It is empty if the
