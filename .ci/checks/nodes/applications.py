@@ -76,6 +76,8 @@ class Ledger(unittest.TestCase):
         """P34, P36: the log, the evidence and the alerts name a member that says "proved" without solving."""
         net = Cluster(self, "--application ledger --adversary always-endorses", 4)
         (net.folder / "seven.smt2").write_text("(declare-const x Int)(assert (< 6 x 8))")
+        # The others refute the claim without r3, whose statement is lost if it isn't connected yet.
+        wait_for(lambda: len(net.call("r3", "node_getStatus")["connected"]) == 3)
         net.rows("ledger prove --unchecked seven.smt2", code=1)
         fault = "said that it had proved the false claim 'seven.smt2': its assertions can all hold: x = 7"
         for node in "r0", "r1", "r2":
