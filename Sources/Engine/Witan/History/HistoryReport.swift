@@ -94,7 +94,7 @@ public struct HistoryReport: Sendable, CustomStringConvertible {
 
   /// The first problems of each folder, by block.
   ///
-  /// Whoever gives a trusted checkpoint expects forgeries with retired keys. A true file contradicts
+  /// With a trusted checkpoint, the reader expects forgeries by retired keys. A true file contradicts
   /// those, so such a contradiction blames the file only if the checkpoint has confirmed the other side.
   public var problems: [Problem] {
     recorded.values.joined().map { problem in

@@ -46,7 +46,7 @@ struct HistoryRecording: Sendable {
   let records: [HistoryRecord]
   /// A backup after each new certified state.
   private(set) var backups: [Backup] = []
-  /// What an honest reader is told, with execution and without.
+  /// The results of verifying the true history: with execution, and of its order alone.
   let truth: (executed: Reading, ordered: Reading)
 
   struct Backup: @unchecked Sendable {
