@@ -5,6 +5,8 @@ import WitanService
 import WitanText
 
 /// Witan and etcd under the same loads, in turns. The idle side is suspended.
+///
+/// The ratios differ too much between machines to have limits. `limits.costs` has limits on counts.
 struct Comparison {
   private let version: String
   private let witan: ProcessCluster
@@ -20,13 +22,12 @@ struct Comparison {
   }
 
   /// Bundles leave etcd with millions of revisions, and so come last.
-  /// `ratio` is what Witan has reached. It may not get worse by more than a tenth.
-  private static let loads: [(title: String, load: StoreLoad, ratio: Double)] = [
-    ("median latency of one client", StoreLoad(callers: 1, seconds: 5), 3.04),
-    ("linearisable reads a second, 1,024 tasks", StoreLoad(isRead: true), 2.26),
-    ("writes a second, 1,024 tasks on one client", StoreLoad().forOneCycle, 2.75),
-    ("writes a second, 1,024 clients with their own keys", StoreLoad(hasOwnKeys: true), 0.34),
-    ("writes a second, 128 clients with bundles of 256", StoreLoad.bundles.forOneCycle, 1.43),
+  private static let loads: KeyValuePairs = [
+    "median latency of one client": StoreLoad(callers: 1, seconds: 5),
+    "linearisable reads a second, 1,024 tasks": StoreLoad(isRead: true),
+    "writes a second, 1,024 tasks on one client": StoreLoad().forOneCycle,
+    "writes a second, 1,024 clients with their own keys": StoreLoad(hasOwnKeys: true),
+    "writes a second, 128 clients with bundles of 256": StoreLoad.bundles.forOneCycle,
   ]
 
   func table() throws -> Section {
@@ -46,7 +47,7 @@ struct Comparison {
       Witan's work of saving comes in waves. So each of its measurements with shared requests or bundles has \(Double(StoreLoad.cycle).asCount) writes, which is one whole
       cycle of merges, and ends when all of them are in a checkpoint. etcd's figure is the mean of a measurement before and one after Witan's.
       """)
-    let rows = try Self.loads.map { title, load, ratio in
+    let rows = try Self.loads.map { title, load in
       let isLatency = load.callers == 1
       let figures = try [
         measuringEtcd { try etcd.run(load) }, measuringWitan { try witan.run(load) },
@@ -58,8 +59,6 @@ struct Comparison {
       let row =
         [title] + sides.map { isLatency ? $0.asTime : $0.asCount } + [(sides[0] / sides[1]).asRatio]
       EntryPoint.warn(row.joined(separator: "  "))
-      section.check(
-        title, sides[0] / sides[1], isIn: isLatency ? 0...ratio * 1.1 : ratio * 0.9 ... .infinity)
       return row
     }
     section.add(table: rows, "load", "Witan", "etcd", "Witan ÷ etcd")
@@ -68,12 +67,11 @@ struct Comparison {
       Programs in other languages write JSON over HTTP, through [the door](../Build/Door.md) of one node or the gateway of etcd's leader.
       Each connection has one write at a time.
       """)
-    let overHTTP = try rowsOverHTTP(checkedIn: &section)
-    section.add(table: overHTTP, "load", "Witan", "etcd", "Witan ÷ etcd")
+    section.add(table: try rowsOverHTTP(), "load", "Witan", "etcd", "Witan ÷ etcd")
     return section
   }
 
-  private func rowsOverHTTP(checkedIn section: inout Section) throws -> [[String]] {
+  private func rowsOverHTTP() throws -> [[String]] {
     let node = try witan.folder.nodes()[0]
     let token = try ServiceOptions.token(in: "\(witan.folder.path)/token")
     witan.signalAll(SIGCONT)
@@ -90,7 +88,6 @@ struct Comparison {
       let own = try measuringWitan { try load.run(throughDoorAt: node.http, token: token) }
       let other = try (before + measuringEtcd { try etcd.run(load) }) / 2
       let title = "writes a second, \(Double(connections).asCount) connections"
-      section.check(title, own / other, isIn: 1 ... .infinity)
       return [title, own.asCount, other.asCount, (own / other).asRatio]
     }
   }
