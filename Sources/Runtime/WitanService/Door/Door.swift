@@ -293,7 +293,16 @@ final class Door<App: ReplicatedApplication>: AnyDoor {
     -> CallOutcome?
   {
     try await withTaskExecutorPreference(user.reader) {
-      try await node.answer(reading, for: user.key.publicKey, isCertified: isCertified)
+      try await Self.askingNode {
+        try await node.answer(reading, for: user.key.publicKey, isCertified: isCertified)
+      }
+    }
+  }
+
+  /// A node that stops throws a `WitanError`. The caller would be told that its read is invalid.
+  private static func askingNode<Value>(_ body: () async throws -> Value) async throws -> Value {
+    do { return try await body() } catch let error as WitanError {
+      throw RPCError.unavailable("\(error)")
     }
   }
 
@@ -359,9 +368,10 @@ final class Door<App: ReplicatedApplication>: AnyDoor {
   ) async throws -> EventBatch<App.Event>? {
     try await withThrowingTaskGroup(of: EventBatch<App.Event>?.self) { group in
       group.addTask(executorPreference: user.reader) { [node] in
-        if let own = try await node.nextEvents(after: cursor, for: user.key.publicKey) {
-          return own
+        let own = try await Self.askingNode {
+          try await node.nextEvents(after: cursor, for: user.key.publicKey)
         }
+        if let own { return own }
         return try await client.perform(.events(after: cursor)).value(or: Never.self)
           as EventBatch<App.Event>
       }
