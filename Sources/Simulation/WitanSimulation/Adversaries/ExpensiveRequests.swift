@@ -137,10 +137,14 @@ struct RequestCopier: Adversary {
   /// The interval between repeated deliveries. It is shorter than a client's back-off after a
   /// refusal, so the copy arrives before the client tries again.
   private static let period = Micros.milliseconds(250)
+  /// How long it repeats a request that its replica hasn't admitted at once. A claim that no quorum
+  /// proves is declined only after minutes, and a flood for all that time is slow to simulate.
+  private static let patienceWithClaims = Micros.seconds(10)
 
   private var requests = ExpensiveRequests()
-  /// The latest request of each recent client, kept until that request has been executed.
-  private var copied: [Request] = []
+  /// The latest request of each recent client, kept until that request has been executed, and the
+  /// time until which it is repeated.
+  private var copied: [(request: Request, until: Micros)] = []
   /// The requests that were already copied, so that each triggers only one immediate delivery. A
   /// refused request is offered to the application again with each copy that arrives, so several
   /// copiers would otherwise respond to each other's copies for ever.
@@ -153,7 +157,8 @@ struct RequestCopier: Adversary {
 
   mutating func wake(_ context: inout AdversaryContext) {
     context.wake(after: Self.period)
-    if !copied.isEmpty { deliver(copied, &context) }
+    let due = copied.filter { context.now < $0.until }.map(\.request)
+    if !due.isEmpty { deliver(due, &context) }
   }
 
   mutating func answer(
@@ -162,12 +167,17 @@ struct RequestCopier: Adversary {
     switch (question, response) {
     case (.offer(let request), _) where !ExpensiveRequests.includes(request):
       guard seen.insert(request.digest).inserted else { break }
-      copied = copied.filter { $0.client != request.client }.suffix(7) + [request]
+      let until =
+        if case .admitted? = response { Micros(.max) } else {
+          context.now + Self.patienceWithClaims
+        }
+      copied = copied.filter { $0.request.client != request.client }.suffix(7) + [(request, until)]
       deliver([request], &context)
     case (.execute(let execution), _):
-      copied.removeAll { copy in execution.requests.contains { $0.digest == copy.digest } }
+      copied.removeAll { copy in execution.requests.contains { $0.digest == copy.request.digest } }
     case (_, .assembled(let digests)?):
-      return .assembled(digests.filter { digest in !copied.contains { $0.digest == digest } })
+      return .assembled(
+        digests.filter { digest in !copied.contains { $0.request.digest == digest } })
     default: break
     }
     return response
