@@ -105,8 +105,8 @@ extension Draw {
 
   public func classify(_ name: String, when isSo: Bool) { classify(isSo, name) }
 
-  /// Requires a minimum share of cases for which a condition holds. Runs more cases until the share
-  /// is statistically certain, and fails the property if it is too small.
+  /// Requires a minimum share of cases for which a condition holds. While the cases fall short of it,
+  /// more are run. The property fails once chance can't explain the shortfall.
   public func cover(atLeast share: Double, _ name: String, when isSo: Bool) {
     log?.update { content in
       let isMet = isSo || content.covers[name]?.isMet == true

@@ -33,11 +33,11 @@ struct Tally: Sendable {
     Double(repeats.values.max() ?? 0) / Double(min(max(cases, 1), Self.sample))
   }
 
-  /// Whether it is still uncertain that a required share is reached.
+  /// Whether the cases so far fall short of a required share, and chance can still explain that.
   var isUndecided: Bool {
     covers.values.contains { cover in
-      let interval = WilsonInterval(cover.count, of: cases)
-      return interval.low < cover.share && cover.share <= interval.high
+      Double(cover.count) < cover.share * Double(cases)
+        && cover.share <= WilsonInterval(cover.count, of: cases).high
     }
   }
 

@@ -138,11 +138,12 @@ struct Runner {
     return .seed(draw.next())
   }
 
-  /// The number of cases, extended while it is uncertain whether required shares are reached.
+  /// The number of cases, extended while a required share is missed by what may be chance.
   private var wanted: Int {
     if needsRound, tally.cases >= options.cases { return tally.cases + min(32, options.cases) }
     let isExtended = tally.cases >= options.cases && findings.isEmpty && tally.isUndecided
-    return isExtended ? min(tally.cases * 2, options.cases * 16) : options.cases
+    return isExtended
+      ? min(tally.cases + (options.cases + 1) / 2, options.cases * 16) : options.cases
   }
 
   private mutating func wantsMore(_ index: Int, since firstFailure: Int?) -> Bool {

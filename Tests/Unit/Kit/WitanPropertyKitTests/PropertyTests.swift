@@ -189,13 +189,18 @@ struct PropertyTests {
     #expect(report.failures.map(\.failure.identity) == ["two"])
   }
 
-  @Test func `more cases run while a required share is uncertain`() {
+  @Test(arguments: [(firstHit: 0, isExtended: false), (firstHit: 88, isExtended: true)])
+  func `more cases run only while a required share is missed`(
+    run: (firstHit: Int, isExtended: Bool)
+  ) {
+    let count = Atomic(0)
     let report = examine(options()) { draw in
-      let x = try draw(.evenly(in: 0...999))
-      draw.cover(atLeast: 0.2, "a quarter", when: x < 250)
+      _ = try draw(.evenly(in: 0...999))
+      let number = count.add(1, ordering: .relaxed).oldValue
+      draw.cover(atLeast: 0.2, "a hit", when: (run.firstHit..<run.firstHit + 30).contains(number))
     }
     #expect(report.failures.isEmpty)
-    #expect(report.cases > 100)
+    #expect(report.cases == (run.isExtended ? 150 : 100))
   }
 
   @Test func `each case of a small space runs once`() {
