@@ -100,8 +100,9 @@ extension ScenarioDraft {
     if draw.chance(profile.share(of: .smallQueues)) {
       // Service is promised to as many addresses as a real node has room for, with one request
       // each. For a single call with claims, a statement of each member waits in these queues too.
+      // The final phase has two requests of one client in flight.
       let statements = scenario.solver == .none ? 0 : scenario.replicas + scenario.reserve
-      let least = scenario.clients + statements
+      let least = scenario.clients + 1 + statements
       scenario.queuePlaces = max(least, draw.integer(in: 4...16))
     }
   }

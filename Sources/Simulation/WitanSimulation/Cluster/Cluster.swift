@@ -183,6 +183,19 @@ package struct Cluster: Sendable {
     }
   }
 
+  /// Closes the connections over which adversaries have called as clients. Their unanswered requests
+  /// would otherwise keep their share of each member's routes for replies.
+  mutating func closeConnectionsOfAdversaries() {
+    let connections =
+      faulty.map { UInt64($0) }
+      + (0..<AdversaryContext.addresses).map(Packet.Label.connection(from:))
+    for index in machines.indices where !faulty.isEmpty && machines[index].state == .running {
+      for connection in connections {
+        machines[index].handle(.clientLeft(connection), in: &environment)
+      }
+    }
+  }
+
   /// Sends a command to all replicas without a client, and returns the number of its request.
   @discardableResult
   package mutating func submit(_ command: KeyValueStore.Command) -> UInt64 {

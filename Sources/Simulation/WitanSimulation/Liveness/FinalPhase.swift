@@ -116,6 +116,7 @@ struct FinalPhase {
       run.cluster.corrupt(node, with: TacticalAdversary(.omit(.all)), coalition: coalition)
       run.cluster.crash(machine: node)
     }
+    run.cluster.closeConnectionsOfAdversaries()
   }
 
   // MARK: Service

@@ -42,7 +42,9 @@ enum Packet {
 
     /// The number of the client connection on which the packet arrives: the sender's node number,
     /// or, if `address` is set, a number beyond those of all nodes.
-    var connection: UInt64 { lane ?? address.map { 1 << 24 + UInt64($0) } ?? UInt64(sender) }
+    var connection: UInt64 { lane ?? address.map(Self.connection(from:)) ?? UInt64(sender) }
+
+    static func connection(from address: UInt32) -> UInt64 { 1 << 24 + UInt64(address) }
   }
 }
 
