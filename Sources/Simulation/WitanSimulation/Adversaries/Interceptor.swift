@@ -94,6 +94,18 @@ struct Interceptor: Sendable {
     return sent
   }
 
+  /// The frames that the adversary sends instead of one of its machine's tunnel.
+  mutating func replace(
+    _ frame: TunnelFrame, at machine: inout Machine, in environment: inout Environment
+  ) -> [TunnelFrame] {
+    var sent = [frame]
+    call(at: &machine, in: &environment) { sent = $0.frames(insteadOf: frame, &$1) }
+    count(at: machine.index, on: &environment.fabric) { counts in
+      counts.fabricated += UInt64(sent.count { $0 != frame })
+    }
+    return sent
+  }
+
   /// The response that the adversary gives instead of the application's.
   mutating func replace(
     _ response: Response?, to question: Question, at machine: inout Machine,
@@ -182,7 +194,7 @@ struct Interceptor: Sendable {
     }
     environment.coalitions[coalition] = context.coalition
     for response in context.earlyResponses {
-      machine.send(response, over: connections, on: &environment.fabric)
+      machine.send(response, over: connections, in: &environment)
     }
     for act in context.acts { perform(act, at: &machine, on: &environment.fabric) }
     return context.acts

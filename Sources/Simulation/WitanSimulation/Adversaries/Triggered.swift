@@ -3,7 +3,7 @@ import WitanDraw
 
 /// Wraps an adversary so that it acts only while the trigger of its role holds, and only towards
 /// the role's victims. In all other cases the machine follows the protocol.
-struct Triggered<Inner: Adversary>: Adversary {
+struct Triggered<Inner: Adversary>: TunnelAdversary {
   private var inner: Inner
   private let role: AdversaryRole
   private var trigger: Trigger { role.trigger }
@@ -45,6 +45,13 @@ struct Triggered<Inner: Adversary>: Adversary {
 
   mutating func replaceAnswer(_ answer: Answer, _ context: inout AdversaryContext) -> Answer? {
     isOn(nil, &context) ? inner.replaceAnswer(answer, &context) : answer
+  }
+
+  mutating func replaceFrame(_ frame: TunnelFrame, _ context: inout AdversaryContext)
+    -> [TunnelFrame]
+  {
+    guard Inner.self is any TunnelAdversary.Type, isOn(nil, &context) else { return [frame] }
+    return inner.frames(insteadOf: frame, &context)
   }
 
   mutating func receives(_ message: Message, _ context: inout AdversaryContext) -> Bool {

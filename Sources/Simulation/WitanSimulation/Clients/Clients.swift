@@ -179,7 +179,9 @@ package struct Clients: RandomAccessCollection, Sendable {
       let reply = try? Reply(decoding: frame)
       let session = reply?.body.session ?? 0
       let before = all[client].engine.waitingSince(in: session)
-      onForwardedResponse(frame, reply, of: Int(member.rawValue), at: client, on: &fabric)
+      onForwardedResponse(
+        frame, reply, of: fabric.byzantine.intercepted.contains(sender) ? nil : member, at: client,
+        on: &fabric)
       guard all[client].engine.waitingSince(in: session) != before else { return }
       choices[links[client]]?.recordProgress(
         of: client, session: session, through: fabric.names[sender])
@@ -187,17 +189,23 @@ package struct Clients: RandomAccessCollection, Sendable {
     }
   }
 
-  /// No connection vouches for a forwarded response, so the client checks its signature.
+  /// No connection vouches for a forwarded response, so the client checks its signature. `member` is
+  /// nil if the forwarder may lie about the origin. The checkers are then told the signer.
   private mutating func onForwardedResponse(
-    _ frame: [UInt8], _ reply: Reply?, of member: Int, at client: Int, on fabric: inout Fabric
+    _ frame: [UInt8], _ reply: Reply?, of member: ReplicaID?, at client: Int,
+    on fabric: inout Fabric
   ) {
     let node = fabric.names.count + client
     if let reply {
-      fabric.emit(.messages, node, .gotReply(reply, from: member))
+      if let origin = fabric.homes(of: member ?? reply.signer).first {
+        fabric.emit(.messages, node, .gotReply(reply, from: origin))
+      }
       forgeReceipts(with: reply, of: client, on: &fabric)
       handle(.reply(reply), at: client, on: &fabric)
     } else if let answer = try? Answer(decoding: frame) {
-      fabric.emit(.messages, node, .gotAnswer(answer, from: member))
+      if let origin = fabric.homes(of: member ?? answer.signer).first {
+        fabric.emit(.messages, node, .gotAnswer(answer, from: origin))
+      }
       handle(.answer(answer), at: client, on: &fabric)
     }
   }

@@ -35,7 +35,7 @@ struct Stranger: Sendable {
         guard machines[member].state == .running else { break }
         machines[member].forward(
           frame, to: environment.fabric.names, in: .organisation, of: Self.address,
-          on: &environment.fabric)
+          in: &environment)
         continue
       }
       for index in machines.indices

@@ -365,7 +365,7 @@ package struct Cluster: Sendable {
     case .frames: machines[node].takeFrames(event, in: &environment)
     case .task: machines[node].endTask(event, in: &environment)
     case .timer: machines[node].wake(event, in: &environment)
-    case .tunnelTimer: machines[node].wakeTunnel(event, on: &environment.fabric)
+    case .tunnelTimer: machines[node].wakeTunnel(event, in: &environment)
     case .adversary where !machines[node].postpones(event):
       machines[node].intercept { $0.wake(at: &$1, in: &environment) }
     case .restart where !machines[node].postpones(event): restart(machine: node)

@@ -7,6 +7,7 @@ struct Sort: Hashable {
   let kind: StatementKind?
   /// The encoded size on a logarithmic scale: 1 for a vote, and one more for each doubling.
   let size: Int
+  let isTunnelled: Bool
 }
 
 /// A sample of the messages that a `Liar` has seen, from which it takes material for lies. Whole
@@ -42,9 +43,10 @@ struct Hearsay: Sendable {
     _ message: some Canonical, of kind: StatementKind?, _ draw: inout Draw
   ) -> Sort {
     let sort = Sort(
-      kind: kind, size: Int.bitWidth - (message.encoded.count / 64).leadingZeroBitCount)
+      kind: kind, size: Int.bitWidth - (message.encoded.count / 64).leadingZeroBitCount,
+      isTunnelled: type(of: message) == TunnelFrame.self)
     counts[sort, default: 0] += 1
-    messages[kind, default: Sample()].add(message, &draw)
+    if !sort.isTunnelled { messages[kind, default: Sample()].add(message, &draw) }
     // Splitting a message into parts is slow, and similar messages add little. So the more messages
     // of this kind and size have been seen, the less often one is split.
     if draw.chance(min(1, 6 / Double(counts[sort, default: 1]))) {

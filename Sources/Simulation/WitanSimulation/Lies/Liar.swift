@@ -15,7 +15,9 @@ import WitanDraw
 /// - A single lie is sent just before the true message.
 /// - A habit is one fixed edit that replaces each message of a kind for a while.
 /// - An unprompted lie is sent on a timer.
-struct Liar: Adversary {
+///
+/// The first two also apply to the frames of the tunnel, which nobody signs.
+struct Liar: TunnelAdversary {
   private let kinds: MessageKinds
   private var hearsay = Hearsay()
   /// How many messages the replica has sent of each kind and approximate size.
@@ -91,6 +93,18 @@ struct Liar: Adversary {
     replace(answer, of: .answer, Packet.Content.answer, &context)
   }
 
+  /// These lies can call a result "busy", attach it to another call, put it in another lane or
+  /// member's name, and damage or swap the call or response inside.
+  mutating func replaceFrame(_ frame: TunnelFrame, _ context: inout AdversaryContext)
+    -> [TunnelFrame]
+  {
+    let (habit, attempts) = plan(for: frame, of: frame.kindOfContent, &context)
+    guard habit != nil || attempts > 0 else { return [frame] }
+    let outline = WirePart(frame)
+    let lies: [TunnelFrame] = (0..<attempts).compactMap { _ in lie(from: outline, &context) }
+    return lies + [habit.flatMap { lie(from: outline, by: $0, &context) } ?? frame]
+  }
+
   private mutating func replace<Value: Canonical>(
     _ value: Value, of kind: StatementKind, _ packet: (Value) -> Packet.Content,
     _ context: inout AdversaryContext
@@ -118,8 +132,10 @@ struct Liar: Adversary {
     guard kinds.contains(kind) else { return (nil, 0) }
     sent[sort, default: 0] += 1
     let count = sent[sort, default: 1]
-    var habits = Draw(seed: character).split("kind", UInt64(kind?.rawValue ?? 0)).split(
-      "age", UInt64(count / 16))
+    // A frame's habit is independent of that of the response inside, so it also wraps true ones.
+    var habits = Draw(seed: character)
+      .split(sort.isTunnelled ? "frame" : "kind", UInt64(kind?.rawValue ?? 0))
+      .split("age", UInt64(count / 16))
     let habit = count < Self.limit && habits.chance(sort.size > 2 ? 0.5 : 0.3) ? habits.next() : nil
     if habit == nil { habitual.remove(kind) } else { habitual.insert(kind) }
     // Try more lies about long messages, because they have more fields to change.
@@ -209,5 +225,18 @@ struct Liar: Adversary {
     var forger = Forger(context: context, receiversEpoch: epoch, draw: draw)
     forger.complete(&edited, from: outline)
     return try? Value(decoding: edited.encoded)
+  }
+}
+
+extension TunnelFrame {
+  /// Nil for a call, as for a request that a replica forwards.
+  fileprivate var kindOfContent: StatementKind? {
+    let content: [UInt8]
+    switch self {
+    case .response(let response, _): content = response.frame
+    case .forwarded(let response, _): content = response
+    case .hello, .forward, .call, .refused: return nil
+    }
+    return (try? Reply(decoding: content)) == nil ? .answer : .reply
   }
 }

@@ -137,7 +137,7 @@ extension Machine {
     guard let sent else { return }
     environment.checker.check(sent, over: connections, at: &self, on: &environment.fabric)
     environment.fabric.emit(.messages, index, .replied(sent))
-    send(.reply(sent), over: connections, on: &environment.fabric)
+    send(.reply(sent), over: connections, in: &environment)
   }
 
   private mutating func send(
@@ -149,18 +149,21 @@ extension Machine {
     guard let sent else { return }
     environment.fabric.emit(.messages, index, .answered(sent))
     spend(processor.costs.sign, at: environment.fabric.now)
-    send(.answer(sent), over: connections, on: &environment.fabric)
+    send(.answer(sent), over: connections, in: &environment)
   }
 
   /// Sends a reply or an answer to the clients on these connections. A simulated client's
   /// connection has the same number as its node. Other connections are ignored, unless they are the lanes of members.
-  mutating func send(_ content: Packet.Content, over connections: [UInt64], on fabric: inout Fabric)
-  {
+  mutating func send(
+    _ content: Packet.Content, over connections: [UInt64], in environment: inout Environment
+  ) {
     if case let lanes = connections.filter({ Tunnel.owner(of: $0) != nil }), !lanes.isEmpty {
-      respond(with: content, overLanes: lanes, on: &fabric)
+      respond(with: content, overLanes: lanes, in: &environment)
     }
-    let receivers = connections.map { Int(clamping: $0) }.filter(fabric.clients.contains)
-    fabric.post(content, from: index, to: receivers, at: spend(0, at: fabric.now))
+    let receivers = connections.map { Int(clamping: $0) }.filter(
+      environment.fabric.clients.contains)
+    let departure = spend(0, at: environment.fabric.now)
+    environment.fabric.post(content, from: index, to: receivers, at: departure)
   }
 
   /// Charges `work` to the replica's thread, and returns the time at which the thread is free

@@ -9,7 +9,7 @@ extension Machine {
     if environment.fabric.packets[packet].isTunnelled,
       case .tunnelled(let frame) = environment.fabric.packets.content(at: packet)
     {
-      onTunnelFrame(frame, from: environment.fabric.packets[packet].sender, on: &environment.fabric)
+      onTunnelFrame(frame, from: environment.fabric.packets[packet].sender, in: &environment)
       return environment.fabric.packets.settle(packet)
     }
     guard processor.hasCosts, isHonest else { return hand(packet, in: &environment) }

@@ -4,12 +4,16 @@ import Witan
 /// those that other members forward to its host.
 extension Machine {
   /// Takes a frame from a client or from another machine. Every machine lists all clients.
-  mutating func onTunnelFrame(_ frame: TunnelFrame, from node: Int, on fabric: inout Fabric) {
-    if case .forward(let call, let receivers, let lane) = frame {
-      return forward(call, to: receivers, in: lane, of: UInt64(node), on: &fabric)
+  mutating func onTunnelFrame(
+    _ frame: TunnelFrame, from node: Int, in environment: inout Environment
+  ) {
+    if case .forward(let call, let receivers, let lane) = frame,
+      environment.fabric.clients.contains(node)
+    {
+      return forward(call, to: receivers, in: lane, of: UInt64(node), in: &environment)
     }
-    let member = fabric.names[node]
-    withTunnel(on: &fabric) { $0.onFrame(frame, from: member, at: $1) }
+    let member = environment.fabric.names[node]
+    withTunnel(in: &environment) { $0.onFrame(frame, from: member, at: $1) }
   }
 
   /// Forwards a call of the client with this number, which is also that of its connection.
@@ -18,17 +22,17 @@ extension Machine {
   /// leave it, so the neglected ones must notice that by themselves.
   mutating func forward(
     _ call: [UInt8], to receivers: [ReplicaID], in lane: Tunnel.Lane, of client: UInt64,
-    on fabric: inout Fabric
+    in environment: inout Environment
   ) {
     guard isHonest || client.isMultiple(of: 2) else { return }
-    withTunnel(on: &fabric) {
+    withTunnel(in: &environment) {
       $0.forward(call, to: receivers, in: lane, from: client, of: client, at: $1)
     }
   }
 
   /// Returns a reply or an answer to the members that have forwarded its call.
   mutating func respond(
-    with content: Packet.Content, overLanes connections: [UInt64], on fabric: inout Fabric
+    with content: Packet.Content, overLanes connections: [UInt64], in environment: inout Environment
   ) {
     let response: CallResponse
     switch content {
@@ -36,43 +40,56 @@ extension Machine {
     case .answer(let answer): response = CallResponse(answer)
     default: return
     }
-    withTunnel(on: &fabric) { tunnel, now in
+    withTunnel(in: &environment) { tunnel, now in
       for connection in connections { tunnel.sendResponse(response, over: connection, at: now) }
     }
   }
 
-  mutating func wakeTunnel(_ event: ScheduledEvent, on fabric: inout Fabric) {
-    guard isReady(for: event), let due = tunnelDue, due <= fabric.now else { return }
+  mutating func wakeTunnel(_ event: ScheduledEvent, in environment: inout Environment) {
+    guard isReady(for: event), let due = tunnelDue, due <= environment.fabric.now else { return }
     tunnelDue = nil
-    withTunnel(on: &fabric) { $0.sendReadyCalls(at: $1) }
+    withTunnel(in: &environment) { $0.sendReadyCalls(at: $1) }
   }
 
-  private mutating func withTunnel(on fabric: inout Fabric, _ body: (inout Tunnel, Micros) -> Void)
-  {
+  private mutating func withTunnel(
+    in environment: inout Environment, _ body: (inout Tunnel, Micros) -> Void
+  ) {
     var tunnel = self.tunnel.take() ?? Tunnel(for: host.engine.replica)
     tunnel.update(for: host.engine.replica)
-    body(&tunnel, fabric.now)
-    while let action = tunnel.next() { perform(action, on: &fabric) }
+    body(&tunnel, environment.fabric.now)
+    while let action = tunnel.next() { perform(action, in: &environment) }
     if let due = tunnel.timerDue, due < tunnelDue ?? Micros(.max) {
       tunnelDue = due
-      fabric.queue.schedule(.tunnelTimer, node: index, at: max(due, fabric.now))
+      environment.fabric.queue.schedule(
+        .tunnelTimer, node: index, at: max(due, environment.fabric.now))
     }
     self.tunnel = tunnel
   }
 
-  private func perform(_ action: Tunnel.Action, on fabric: inout Fabric) {
+  private mutating func perform(_ action: Tunnel.Action, in environment: inout Environment) {
     switch action {
     case .send(let frame, let members):
-      let machines = members.flatMap(fabric.homes(of:))
-      fabric.post(.tunnelled(frame), from: index, to: machines, at: fabric.now)
-    case .serve(let frame, let connection):
-      fabric.serve(frame, at: index, overLane: connection)
-    case .deliver(let frame, let member, let connection):
-      guard case let client = Int(clamping: connection), fabric.clients.contains(client) else {
-        return
+      let machines = members.flatMap(environment.fabric.homes(of:))
+      for frame in intercepted(frame, in: &environment) {
+        environment.fabric.post(
+          .tunnelled(frame), from: index, to: machines, at: environment.fabric.now)
       }
-      fabric.post(.forwarded(frame, from: member), from: index, to: client)
+    case .serve(let frame, let connection):
+      environment.fabric.serve(frame, at: index, overLane: connection)
+    case .deliver(let frame, let member, let connection):
+      let client = Int(clamping: connection)
+      guard environment.fabric.clients.contains(client) else { return }
+      for frame in intercepted(.forwarded(frame, from: member), in: &environment) {
+        environment.fabric.post(frame, from: index, to: client)
+      }
     }
+  }
+
+  /// The frames that the machine really sends.
+  private mutating func intercepted(_ frame: TunnelFrame, in environment: inout Environment)
+    -> [TunnelFrame]
+  {
+    isHonest ? [frame] : intercept { $0.replace(frame, at: &$1, in: &environment) } ?? [frame]
   }
 }
 

@@ -8,7 +8,7 @@ import Witan
 /// ```
 ///
 /// Every rule sees each incoming message. The replica receives it unless some rule hides it.
-struct Strategy: Adversary {
+struct Strategy: TunnelAdversary {
   private var rules: [any Adversary]
   /// The times at which rules asked to be woken.
   private var timers: [(rule: Int, due: Micros)] = []
@@ -56,6 +56,16 @@ struct Strategy: Adversary {
       answer = answer.flatMap { rule.replaceAnswer($0, &context) }
     }
     return answer
+  }
+
+  mutating func replaceFrame(_ frame: TunnelFrame, _ context: inout AdversaryContext)
+    -> [TunnelFrame]
+  {
+    var frames = [frame]
+    visit(&context) { rule, _, context in
+      frames = frames.flatMap { rule.frames(insteadOf: $0, &context) }
+    }
+    return frames
   }
 
   mutating func answer(

@@ -41,6 +41,44 @@ struct LiarTests {
     #expect(Set(lies.map(\.epoch)).isSuperset(of: [nil, 2, 4]))
   }
 
+  @Test func `a liar changes each field of the tunnel's frames`() throws {
+    let scenario = try Scenario(parsing: "adversary liar on 0", in: Catalogue())
+    var run = try Run(scenario)
+    run.run(until: .milliseconds(100))
+    var context = AdversaryContext(
+      machine: 0, replica: run.cluster.machines[0].host.engine.replica, draw: Draw(seed: 1),
+      homes: (0..<4).map { [$0] }, now: 0, genesis: run.cluster.genesis, coalition: Coalition())
+    let response = CallResponse([1, 2, 3], toQuestion: [4])
+    let frames: [TunnelFrame] = [
+      .call([1, 2, 3], .organisation), .response(response, .organisation),
+      .forwarded([1, 2, 3], from: 2),
+    ]
+    for frame in frames {
+      let truth = WirePart(frame)
+      var changed: Set<Int> = []
+      for _ in 0..<40 {
+        var liar: any Adversary = Strategy([Liar()])
+        for lie in liar.frames(insteadOf: frame, &context) {
+          let fields = zip(WirePart(lie).fields, truth.fields).enumerated()
+          changed.formUnion(fields.filter { $1.0 != $1.1 }.map(\.offset))
+        }
+      }
+      // The first two are the version and the tag.
+      #expect(changed.isSuperset(of: truth.fields.indices.dropFirst(2)))
+    }
+  }
+
+  @Test(arguments: [0, 3])
+  func `calls through members end correctly beside a liar`(liar: Int) throws {
+    var scenario = Scenario()
+    scenario.clients = 4
+    scenario.gateways = [2, 2]
+    scenario.through = [0, 1]
+    scenario.adversaries = [AdversaryRole(Adversaries.liar, machines: [liar])]
+    let trial = try Trial(of: scenario)
+    #expect(trial.violations.map(\.description) == [])
+  }
+
   @Test func `a liar's messages pass verification, and the rules object to its forgeries`() throws {
     let scenario = try Scenario(
       parsing: "checkpoint 2\nwindow 4\nadversary liar on 0\n200ms..1s crash 3", in: Catalogue())
@@ -68,4 +106,8 @@ struct LiarTests {
     }
     #expect(objections > 0)
   }
+}
+
+extension WirePart {
+  fileprivate var fields: [[UInt8]] { children.isEmpty ? [bytes] : children.flatMap(\.fields) }
 }
