@@ -1,7 +1,7 @@
 import Witan
 
 extension FinalPhase {
-  /// Sometimes has all members lose the same page for minutes, during which their state transfers back
+  /// Sometimes has all members lose the same page for up to five minutes, during which their state transfers back
   /// off. One of them then gets it back, as from `witan node repair`, and a write must follow promptly.
   mutating func demandPromptRepair() throws {
     var draw = run.draw.split("lost page")
@@ -20,7 +20,8 @@ extension FinalPhase {
       run.cluster.machines[node].lose(page.digest)
       run.cluster.restart(machine: node)
     }
-    try wait(for: .seconds(draw.integer(in: 30...300)))
+    // Long outages are slow to simulate, so they are rare.
+    try wait(for: .seconds(draw.chance(0.2) ? draw.integer(in: 30...300) : 30))
     run.cluster.crash(machine: repaired)
     run.cluster.machines[repaired].disk.worker.store.pages[page.digest] = page
     run.cluster.restart(machine: repaired)
