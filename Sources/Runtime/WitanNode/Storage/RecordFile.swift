@@ -232,7 +232,7 @@ final class RecordFile {
       let start = number * Self.sector
       // A written sector has a checksum, so that one with a few flipped bits was blank.
       guard
-        content(of: number, in: bytes) != nil
+        isBlank(bytes[start..<start + Self.sector]) || content(of: number, in: bytes) != nil
           || bytes[start..<start + Self.sector].count(where: { $0 != 0 }) <= 2
       else { throw damage(at: number) }
     }

@@ -47,9 +47,11 @@ struct SegmentIndex {
 
   func digests(after digest: Digest, limit: Int) -> [Digest] {
     var found: [Digest] = []
-    for bucket in buckets[Self.bucket(of: digest)...] {
-      guard found.count < limit else { break }
-      found += bucket.keys.filter { $0 > digest }.sorted()
+    var index = Self.bucket(of: digest)
+    // Most tables of a small state are empty.
+    while index < 1 << Self.bucketBits, found.count < limit {
+      if !buckets[index].isEmpty { found += buckets[index].keys.filter { $0 > digest }.sorted() }
+      index += 1
     }
     return Array(found.prefix(limit))
   }
