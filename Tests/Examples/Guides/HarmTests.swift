@@ -1,6 +1,7 @@
 import Testing
 import WitanNode
 import WitanNodeProofs
+import WitanTestSupport
 
 /// Passes its commands on, and forgets the bank's claims and alarms.
 private struct Forgetful: ReplicatedApplication {
@@ -28,7 +29,7 @@ struct HarmTests {
 
   init() throws { owner = try #require(.random()) }
 
-  @Test(.serialized, .timeLimit(.minutes(10)), arguments: Attempt.allCases)
+  @Test(.serialized, .patience(seconds: 180), arguments: Attempt.allCases)
   func `a correct application comes to no harm`(attempt: Attempt) async throws {
     let bank = Bank(administrator: owner.publicKey)
     switch attempt {

@@ -2,6 +2,7 @@ import Foundation
 import Synchronization
 import Testing
 import WitanNode
+import WitanTestSupport
 
 /// Connects the nodes of one process.
 final class Bus: Transport {
@@ -28,7 +29,7 @@ final class Bus: Transport {
 }
 
 struct TransportTests {
-  @Test(.timeLimit(.minutes(10))) func `a node's client works over a transport of one's own`()
+  @Test(.patience(seconds: 180)) func `a node's client works over a transport of one's own`()
     async throws
   {
     let keys = try (0..<5).map { _ in try #require(Ed25519.SecretKey.random()) }

@@ -1,6 +1,7 @@
 import Foundation
 import Synchronization
 import Testing
+import WitanTestSupport
 import WitanText
 
 @testable import Witan
@@ -37,7 +38,7 @@ private struct Visitor: NodeAgent {
 }
 
 /// What operators and embedders meet in the life of a network of real nodes.
-@Suite(.timeLimit(.minutes(3))) struct NodeLifeTests {
+@Suite(.patience(seconds: 180)) struct NodeLifeTests {
   private func until(_ condition: () async throws -> Bool) async throws {
     while try await !condition() { try await Task.sleep(for: .milliseconds(20)) }
   }

@@ -48,7 +48,7 @@ private final class WatchedTransport: Transport {
 
 /// The limits of a transport and the queues of a host have their own tests. They work only if the
 /// node connects the two.
-@Suite(.timeLimit(.minutes(3))) struct NodeTransportTests {
+@Suite(.patience(seconds: 180)) struct NodeTransportTests {
   @Test func `the limits for two epochs admit the frames of both`() {
     var parameters = Parameters()
     let small = FrameLimits(members: 4, parameters: parameters)

@@ -30,7 +30,7 @@ struct Welcome: NodeAgent {
   }
 }
 
-@Test(.timeLimit(.minutes(1))) func anApplicationUsesAllHooks() async throws {
+@Test func anApplicationUsesAllHooks() async throws {
   let keys = try (0..<2).map { _ in try #require(Ed25519.SecretKey.random()) }
   let members = [Member(id: 0, key: keys[0].publicKey)]
   let genesis = try Genesis(
