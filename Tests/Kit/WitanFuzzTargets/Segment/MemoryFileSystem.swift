@@ -31,7 +31,7 @@ package final class MemoryFileSystem: FileSystem {
 
     func write(_ added: [UInt8], at offset: Int) throws {
       let room = try system.call(\.room)
-      bytes += repeatElement(0, count: max(0, offset - bytes.count))
+      bytes += [UInt8](repeating: 0, count: max(0, offset - bytes.count))
       let written = added.prefix(room + bytes.count - offset)
       bytes.replaceSubrange(offset..<min(bytes.count, offset + written.count), with: written)
       if written.count < added.count { throw DiskFullError("the disk is full") }
@@ -41,7 +41,7 @@ package final class MemoryFileSystem: FileSystem {
       let room = try system.call(\.room)
       let missing = max(0, range.upperBound - bytes.count)
       // A real disk keeps the blocks that it has allocated before it became full.
-      bytes += repeatElement(0, count: min(missing, room - room % system.sectorBytes))
+      bytes += [UInt8](repeating: 0, count: min(missing, room - room % system.sectorBytes))
       if bytes.count < range.upperBound { throw DiskFullError("the disk is full") }
     }
 
@@ -121,7 +121,7 @@ package final class MemoryFileSystem: FileSystem {
       let sectors = draw.integer(in: 0...file.size) / sectorBytes
       size = max(file.durable.count, sectors * sectorBytes)
     }
-    let old = file.durable + repeatElement(0, count: file.size - file.durable.count)
+    let old = file.durable + [UInt8](repeating: 0, count: file.size - file.durable.count)
     let loss = draw.pick([0, 0.2, 1]) ?? 1
     for start in stride(from: 0, to: size, by: sectorBytes) {
       let sector = start..<min(size, start + sectorBytes)

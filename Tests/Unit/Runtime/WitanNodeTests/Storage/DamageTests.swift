@@ -80,7 +80,7 @@ private final class IdleNetwork: Sendable {
   /// The places of all copies of some bytes in a folder's segments.
   func find(_ bytes: [UInt8], in folder: DataFolder) throws -> [(path: String, offset: Int)] {
     try segments(of: folder).flatMap { path in
-      try File(path, O_RDONLY).contents().ranges(of: bytes).map { (path, $0.lowerBound) }
+      try File(path, O_RDONLY).contents().offsets(of: bytes).map { (path, $0) }
     }
   }
 
@@ -91,7 +91,7 @@ private final class IdleNetwork: Sendable {
     let summary = try #require(Journal.Recovery(source.records).foundation?.summary)
     var leaf: Page?
     try source.pages.forEachPage(under: [summary.applicationRoot]) { page in
-      if page.bytes.contains("<row 77>".utf8) { leaf = page }
+      if !page.bytes.offsets(of: "<row 77>".utf8).isEmpty { leaf = page }
     }
     let bytes: [UInt8] =
       switch damage {
@@ -116,7 +116,7 @@ private final class IdleNetwork: Sendable {
 
 private enum Damage: CaseIterable { case leaf, longValue, systemRoot, list, missingSegment }
 
-@Suite(.timeLimit(.minutes(5))) struct DamageTests {
+@Suite(.patience(seconds: 300)) struct DamageTests {
   // MARK: Scrubs
 
   @Test(arguments: Damage.allCases)
@@ -204,7 +204,9 @@ private enum Damage: CaseIterable { case leaf, longValue, systemRoot, list, miss
     let files = try (network.segments(of: backup) + [backup.file(DataFolder.backupName)]).map {
       try File($0, O_RDONLY).contents()
     }
-    let kept = (0..<200).filter { row in files.contains { $0.contains("<row \(row)>".utf8) } }
+    let kept = (0..<200).filter { row in
+      files.contains { !$0.offsets(of: "<row \(row)>".utf8).isEmpty }
+    }
     #expect(kept == Array(100..<200))
     let succession = try Succession(of: network.fixture.genesis, sources: [backup.readSource()])
     #expect(succession.checkpoint?.sequence == sequence)
@@ -236,3 +238,24 @@ private enum Damage: CaseIterable { case leaf, longValue, systemRoot, list, miss
     }
   }
 }
+
+extension [UInt8] {
+  /// The standard library's search is generic, and takes seconds for a megabyte in a debug build.
+  fileprivate func offsets(of part: some Sequence<UInt8>) -> [Int] {
+    let part = Array(part)
+    return withUnsafeBytes { bytes in
+      guard let start = bytes.baseAddress else { return [] }
+      var offsets: [Int] = []
+      var next = 0
+      while let found = findBytes(start + next, bytes.count - next, part, part.count) {
+        offsets.append(found - start)
+        next = found - start + 1
+      }
+      return offsets
+    }
+  }
+}
+
+@_silgen_name("memmem")
+private func findBytes(_: UnsafeRawPointer, _: Int, _: UnsafeRawPointer, _: Int)
+  -> UnsafeRawPointer?

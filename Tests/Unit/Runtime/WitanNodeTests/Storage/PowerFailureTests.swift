@@ -36,7 +36,7 @@ struct PowerFailureTests {
     private mutating func records(_ draw: inout Draw) -> [[UInt8]] {
       (0..<draw.integer(in: 1...3)).map { _ in
         count += 1
-        return count.encoded + repeatElement(7, count: draw.pick([0, 480, 1_500, 3_000]) ?? 0)
+        return count.encoded + [UInt8](repeating: 7, count: draw.pick([0, 480, 1_500, 3_000]) ?? 0)
       }
     }
 
@@ -89,7 +89,8 @@ struct PowerFailureTests {
     private func waitingForSpace(_ draw: inout Draw, _ call: () throws -> Void) throws {
       defer { system.limitCapacity(to: 1 << 40) }
       if draw.chance(0.1) {
-        system.limitCapacity(to: system.files.values.joined().count + draw.integer(in: 0...4_000))
+        system.limitCapacity(
+          to: system.files.values.map(\.count).reduce(0, +) + draw.integer(in: 0...4_000))
       }
       do { try call() } catch is DiskFullError {
         system.limitCapacity(to: 1 << 40)

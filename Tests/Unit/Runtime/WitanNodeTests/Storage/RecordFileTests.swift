@@ -19,6 +19,7 @@ struct RecordFileTests {
     let last: [[UInt8]]
     var bytes: [UInt8] = []
     var lastBatch = 0
+    var size = 0
 
     init(_ draw: inout Draw) throws {
       var template = Array("/tmp/witan-XXXXXX\0".utf8.map { CChar(bitPattern: $0) })
@@ -33,6 +34,7 @@ struct RecordFileTests {
       let file = try RecordFile(File(path, O_RDWR), with: first)
       lastBatch = file.size
       try file.append(last)
+      size = file.size
       bytes = try File(path, O_RDONLY).contents()
     }
 
@@ -106,7 +108,7 @@ struct RecordFileTests {
     for _ in (0..<100).sweep(every: 5) {
       let sample = try Sample(&draw)
       defer { unlink(sample.path) }
-      let end = try #require(sample.bytes.lastIndex { $0 != 0 })
+      let end = try #require(sample.bytes[..<sample.size].lastIndex { $0 != 0 })
       var bytes = sample.bytes
       // A header has a copy, and the unused end has no content.
       for index in [draw.integer(in: 0...2 * Self.sector - 1), bytes.count - 1] {
