@@ -19,7 +19,7 @@ private struct Tally: ReplicatedApplication {
   /// A name, of which one takes as long to decode as a test wants.
   struct Name: Codable {
     static let slow = "slow"
-    static let decoding = ConditionLock((hasBegun: false, isReleased: false))
+    static let decoding = ConditionLock((hasBegun: false, hasBlockedPool: false, isReleased: false))
 
     let text: String
 
@@ -27,6 +27,11 @@ private struct Tally: ReplicatedApplication {
       text = try String(from: decoder)
       guard text == Self.slow else { return }
       Self.decoding.enter { $0.hasBegun = true }
+      // On the cooperative pool, the wait would stop the test itself.
+      guard withUnsafeCurrentTask(body: { $0 == nil || $0?.unownedTaskExecutor != nil }) else {
+        Self.decoding.enter { $0.hasBlockedPool = true }
+        return
+      }
       Self.decoding.wait { $0.isReleased ? () : nil }
     }
 
@@ -409,17 +414,14 @@ private struct Visitor {
         #"{"method": "app_ask", "params": ["\#(Tally.Name.slow)"]}"#
         + String(repeating: " ", count: 10_000)
       defer { Tally.Name.decoding.enter { $0.isReleased = true } }
-      // More than the cooperative pool has threads.
-      let connections = try (0...SystemThread.processors).map { _ in
+      let connections = try (0..<2).map { _ in
         let connection = try RawConnection(to: door.address)
         connection.send(RawConnection.request("POST /", token: Office.ada, body: slow))
         return connection
       }
       while !Tally.Name.decoding.enter(\.hasBegun) { try await Task.sleep(for: .milliseconds(10)) }
-      // Nothing is awaited here, so that the test fails, and doesn't hang, if the pool is blocked.
-      let key = RawConnection.request(
-        "POST /", token: Office.bob, body: #"{"method": "app_getKey"}"#)
-      #expect(try RawConnection.exchange(key, with: door.address).status == 200)
+      _ = try await door("app_getKey", as: Office.bob)
+      #expect(!Tally.Name.decoding.enter(\.hasBlockedPool))
       withExtendedLifetime(connections) {}
     }
   }
