@@ -1,6 +1,7 @@
 import Foundation
 import Testing
 import WitanNode
+import WitanTestSupport
 import WitanTesting
 
 struct FirstShop: ReplicatedApplication {
@@ -183,7 +184,7 @@ private struct FlawedShop: ReplicatedApplication {
 
 @Suite(.property { $0.isSaving = false })
 private struct UpgradeTests {
-  @Test(.cases(12)) func `correct revisions pass`() async throws {
+  @Test(.cases(isSweeping ? 12 : 6)) func `correct revisions pass`() async throws {
     try await attack(Shop())
     try await attack(SafeShop())
   }
@@ -228,7 +229,7 @@ private struct UpgradeTests {
     #expect(report.failures.first?.failure.message.contains("\"recalled\"") == true, "\(report)")
   }
 
-  @Test func `the shop's revision is rehearsed on a real node's history`() async throws {
+  @Test(.cases(8)) func `the shop's revision is rehearsed on a real node's history`() async throws {
     let folder = FileManager.default.temporaryDirectory.appending(path: "witan-\(UUID())").path
     defer { try? FileManager.default.removeItem(atPath: folder) }
     try DataFolder.create(folder)

@@ -27,7 +27,7 @@ struct SpreadingTests {
       }
       scenario.seed = 1 + draw.choice(upTo: 999_999)
       draw.record(scenario.description)
-      let trial = try Trial(of: scenario)
+      let trial = try Trial(ofNarrow: scenario)
       #expect(trial.violations.map(\.description) == [])
       #expect(trial.run.decided >= SequenceNumber(scenario.blocks))
       // The checkers have compared the states at each height. Here all replicas have reached the last.

@@ -2,11 +2,13 @@ import Testing
 import Witan
 import WitanDraw
 import WitanSimulation
+import WitanTestSupport
 import WitanTesting
 
 /// The bound of `Documentation/Operate/Threats.md`, "How long a call can take", taken literally.
 extension LivenessTests {
-  @Test(.cases(16)) func `an honest call succeeds within the bound, while faulty members attack`() {
+  @Test(.cases(isSweeping ? 16 : 8))
+  func `an honest call succeeds within the bound, while faulty members attack`() {
     property { draw in
       let attack = Attack(&draw)
       draw.record(attack.scenario.description)

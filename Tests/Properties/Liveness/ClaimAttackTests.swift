@@ -2,11 +2,13 @@ import Testing
 import Witan
 import WitanDraw
 import WitanSimulation
+import WitanTestSupport
 import WitanTesting
 
 /// The promises of `Documentation/Build/Claims.md`, "How a network checks claims".
 extension LivenessTests {
-  @Test(.cases(6)) func `writes and honest claims go on while faulty members attack with claims`() {
+  @Test(.cases(isSweeping ? 6 : 3))
+  func `writes and honest claims go on while faulty members attack with claims`() {
     property { draw in
       var scenario = Scenario.withClaims(&draw)
       let isConsortium = draw.chance(0.5)
@@ -40,7 +42,8 @@ extension LivenessTests {
     }
   }
 
-  @Test(.cases(4)) func `strangers with endless claims delay only slow claims, and stop none`() {
+  @Test(.cases(isSweeping ? 4 : 2))
+  func `strangers with endless claims delay only slow claims, and stop none`() {
     property { draw in
       let scenario = Scenario.withClaims(&draw)
       draw.record(scenario.description)
@@ -52,7 +55,8 @@ extension LivenessTests {
     }
   }
 
-  @Test(.cases(4)) func `a user's slow claims don't hold up the other users of its gateway`() {
+  @Test(.cases(isSweeping ? 4 : 1))
+  func `a user's slow claims don't hold up the other users of its gateway`() {
     property { draw in
       var scenario = Scenario.withClaims(&draw)
       scenario.solverSlowness = []

@@ -4,6 +4,7 @@ import WitanLedgerSimulation
 import WitanLedgerTesting
 import WitanProofs
 import WitanSimulation
+import WitanTestSupport
 
 /// What must happen in the end, while links, machines and leaders fail.
 @Suite("Liveness") struct LivenessTests {
@@ -45,7 +46,7 @@ import WitanSimulation
     }
   }
 
-  @Test(.cases(12)) func `the reference consortium serves its clients`() {
+  @Test(.cases(isSweeping ? 12 : 6)) func `the reference consortium serves its clients`() {
     property { draw in
       let trial = try draw.requireNoViolation(in: .scenarios(.consortium))
       #expect(trial.reached.contains(.settled))
@@ -153,7 +154,7 @@ import WitanSimulation
       draw.record(scenario.description)
       let quorum = Quorum(total: VotingPower(UInt64(scenario.replicas)))
       try assume(!quorum.isReached(by: VotingPower(UInt64(scenario.replicas - dead.count))))
-      let trial = try Trial(of: scenario)
+      let trial = try Trial(ofNarrow: scenario)
       #expect(trial.violations.map(\.description) == [])
       // Service resumes once the final phase has restarted enough of them.
       #expect(trial.reached.contains(.settled))

@@ -2,11 +2,13 @@ import Testing
 import Witan
 import WitanDraw
 import WitanSimulation
+import WitanTestSupport
 import WitanTesting
 
 /// The promises of `Documentation/Reference/Admission.md`, "Calls through a member".
 extension LivenessTests {
-  @Test(.cases(2)) func `a hostile user doesn't lock out the others of its organisation`() {
+  @Test(.cases(isSweeping ? 2 : 1))
+  func `a hostile user doesn't lock out the others of its organisation`() {
     property { draw in
       var scenario = Scenario()
       scenario.seed = 1 + draw.choice(upTo: 999_999)
@@ -29,7 +31,7 @@ extension LivenessTests {
     }
   }
 
-  @Test(.cases(2), arguments: [false, true])
+  @Test(.cases(isSweeping ? 2 : 1), arguments: [false, true])
   func `the harm of a trickling leader ends soon after its turn`(pads: Bool) {
     property { draw in
       var scenario = Scenario.consortium()

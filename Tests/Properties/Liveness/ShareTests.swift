@@ -2,11 +2,13 @@ import Testing
 import Witan
 import WitanDraw
 import WitanSimulation
+import WitanTestSupport
 import WitanTesting
 
 /// The promise of `Documentation/Reference/Admission.md`, "Equal shares".
 extension LivenessTests {
-  @Test(.cases(4)) func `a gateway gets half of its equal share beside clients with slow calls`() {
+  @Test(.cases(isSweeping ? 4 : 2))
+  func `a gateway gets half of its equal share beside clients with slow calls`() {
     property { draw in
       var scenario = Scenario()
       scenario.seed = 1 + draw.choice(upTo: 999_999)
@@ -20,7 +22,8 @@ extension LivenessTests {
     }
   }
 
-  @Test(.cases(3)) func `a gateway gets half of its equal share beside gateways with slow calls`() {
+  @Test(.cases(isSweeping ? 3 : 1))
+  func `a gateway gets half of its equal share beside gateways with slow calls`() {
     property { draw in
       var scenario = Scenario()
       scenario.seed = 1 + draw.choice(upTo: 999_999)
@@ -35,7 +38,8 @@ extension LivenessTests {
     }
   }
 
-  @Test(.cases(6)) func `a prover gets half of its equal share beside endless claims`() {
+  @Test(.cases(isSweeping ? 6 : 2))
+  func `a prover gets half of its equal share beside endless claims`() {
     property { draw in
       var scenario = Scenario.withClaims(&draw)
       scenario.solverSlowness = []

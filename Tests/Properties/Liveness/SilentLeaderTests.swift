@@ -2,11 +2,13 @@ import Testing
 import Witan
 import WitanDraw
 import WitanSimulation
+import WitanTestSupport
 import WitanTesting
 
 /// The promises of `Documentation/Reference/Consensus.md`, "Time", about members that are down.
 extension LivenessTests {
-  @Test(.cases(6)) func `a member that has been silent costs one message delay, and no timeout`() {
+  @Test(.cases(isSweeping ? 6 : 3))
+  func `a member that has been silent costs one message delay, and no timeout`() {
     property { draw in
       var scenario = Scenario()
       scenario.seed = 1 + draw.choice(upTo: 999_999)

@@ -7,6 +7,7 @@ import WitanLedgerSimulation
 import WitanProofs
 import WitanPropertyKit
 import WitanSimulation
+import WitanTestSupport
 
 /// Metrics derived from events match the state of the cluster.
 struct MonitoringTests {
@@ -120,7 +121,8 @@ struct MonitoringTests {
   }
 
   /// Requirements P34 and P35.
-  @Test(.cases(20)) func `accuracy, alerts and earnings are those of the ledger`() {
+  @Test(.cases(isSweeping ? 20 : 8)) func `accuracy, alerts and earnings are those of the ledger`()
+  {
     property { draw in
       var scenario = Self.ledger(&draw)
       scenario.blocks = draw.integer(in: 8...12)
@@ -149,7 +151,8 @@ struct MonitoringTests {
   }
 
   /// Requirement P36.
-  @Test(.cases(20)) func `each incident comes with a proof that any node can check`() {
+  @Test(.cases(isSweeping ? 20 : 8))
+  func `each incident comes with a proof that any node can check`() {
     property { draw in
       let names = ["equivocating-leader", "double-voter", "invalid-blocks", "wrong-verdicts"]
       var scenario = Self.ledger(&draw)

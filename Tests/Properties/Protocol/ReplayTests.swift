@@ -1,11 +1,12 @@
 import Testing
 import Witan
 import WitanSimulation
+import WitanTestSupport
 import WitanTesting
 
 /// `Replay` executes blocks without a replica, so it could come to differ from one.
 @Suite struct ReplayTests {
-  @Test(.cases(24))
+  @Test(.cases(isSweeping ? 24 : 12))
   func `replaying what members have decided gives the states that they have certified`() {
     property { draw in
       var scenario = try draw(.scenarios(.byzantine, replicas: 4))

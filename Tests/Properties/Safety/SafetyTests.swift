@@ -2,6 +2,7 @@ import Testing
 import Witan
 import WitanLedgerTesting
 import WitanProofs
+import WitanTestSupport
 
 /// What must never happen, whatever the network and up to a third of the members do.
 @Suite("Safety", .cases(100)) struct SafetyTests {
@@ -49,7 +50,7 @@ import WitanProofs
     }
   }
 
-  @Test(.cases(12)) func `the members of the reference consortium agree`() {
+  @Test(.cases(isSweeping ? 12 : 6)) func `the members of the reference consortium agree`() {
     property { draw in
       let trial = try draw.requireNoViolation(in: .scenarios(.consortium))
       #expect(Set(trial.evidence.map(\.culprit)).isSubset(of: trial.byzantine))

@@ -34,7 +34,7 @@ struct StakeTests {
       scenario.seed = 1 + draw.choice(upTo: 999_999)
       draw.record(scenario.description)
       draw.cover(atLeast: 0.5, "most members lie", when: purses > honest)
-      let trial = try Trial(of: scenario)
+      let trial = try Trial(ofNarrow: scenario)
       #expect(trial.violations.map(\.description) == [])
       #expect(trial.decided >= SequenceNumber(scenario.blocks))
     }

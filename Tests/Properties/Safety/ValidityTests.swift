@@ -9,7 +9,7 @@ struct ValidityTests {
   @Test(.cases(100)) func `conflicting verifications are settled by a quorum`() {
     property { draw in
       let scenario = try draw("scenario", .falseVoters(weighing: 0.1...0.33))
-      let trial = try Trial(of: scenario)
+      let trial = try Trial(ofNarrow: scenario)
       draw.cover(
         atLeast: 0.2, "something was found invalid", when: trial.reached.contains(.blockRefused))
       #expect(trial.violations.map(\.description) == [])

@@ -13,7 +13,7 @@ struct History: Checker {
   private(set) var approvedByFaulty: Set<Digest> = []
 
   static func trial(of scenario: Scenario) throws -> (Trial, History) {
-    let trial = try Trial(of: scenario) { [History(context: $0)] }
+    let trial = try Trial(ofNarrow: scenario) { [History(context: $0)] }
     return (trial, try #require(trial.checkers.first as? History))
   }
 

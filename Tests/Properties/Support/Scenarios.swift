@@ -5,6 +5,7 @@ import WitanLedgerSimulation
 import WitanLedgerTesting
 import WitanPropertyKit
 import WitanSimulation
+import WitanTestSupport
 
 extension Generator where Value == Scenario {
 
@@ -48,5 +49,15 @@ extension Draw {
     cover(atLeast: 0.05, "a state was transferred", when: trial.reached.contains(.stateTransfer))
     cover(atLeast: 0.04, "the epoch changed", when: trial.reached.contains(.epoch))
     cover(atLeast: 0.25, "a Byzantine replica acted", when: trial.reached.contains(.byzantineAct))
+  }
+}
+
+extension Trial {
+  /// For a property whose scenarios vary only one thing. The final phase's checks of latencies and
+  /// timeouts would take most of its time, and the broad properties have them, so they run only in a sweep.
+  init(ofNarrow scenario: Scenario, checkers: (CheckerContext) -> [any Checker] = { _ in [] })
+    throws
+  {
+    try self.init(of: scenario, checksTiming: isSweeping, checkers: checkers)
   }
 }

@@ -38,9 +38,10 @@ struct FinalPhase {
     self.run = run
   }
 
-  /// Runs all liveness checks, and records a violation in the run if one fails. After the first
-  /// repairs, the clients continue at full speed for the time `sustain`.
-  mutating func judge(sustain: Micros) {
+  /// Runs the liveness checks, and records a violation in the run if one fails. After the first
+  /// repairs, the clients continue at full speed for the time `sustain`. Without `checksTiming`, the
+  /// phase ends once all clients are served and all replicas have caught up.
+  mutating func judge(sustain: Micros, checksTiming: Bool) {
     var milestones: MilestoneWatch?
     var checkers: [any Checker] = []
     do {
@@ -55,22 +56,26 @@ struct FinalPhase {
       // checkers, so that they don't take those crashes for events of the scenario.
       milestones = run.milestones.take()
       swap(&checkers, &run.oracle.others)
-      silenceByzantineMembers()
-      // The limits below count the message delays of a client that calls each member.
-      run.cluster.connectClientsDirectly()
-      try demandSpeed()
-      try demandIdleness()
-      run.expectRecovery()
-      try demandNormalTimeouts()
-      try demandPromptFailover()
+      if checksTiming { try demandTimeliness() }
       milestones?.record(.settled)
-      try demandPromptRepair()
+      if checksTiming { try demandPromptRepair() }
     } catch {
       if excuse != nil { run.expectRecovery() }
     }
     run.oracle.others += checkers
     run.milestones = milestones ?? run.milestones
     if excuse != nil { run.milestones?.record(.excused) }
+  }
+
+  private mutating func demandTimeliness() throws {
+    silenceByzantineMembers()
+    // The limits below count the message delays of a client that calls each member.
+    run.cluster.connectClientsDirectly()
+    try demandSpeed()
+    try demandIdleness()
+    run.expectRecovery()
+    try demandNormalTimeouts()
+    try demandPromptFailover()
   }
 
   // MARK: Conditions

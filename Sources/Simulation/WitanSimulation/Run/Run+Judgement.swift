@@ -40,12 +40,12 @@ extension Run {
 
   /// Judges liveness, and audits the disks. Returns the reason if liveness can't be demanded.
   @discardableResult
-  mutating func conclude(sustain: Micros = 0) -> NoProgressReason? {
+  mutating func conclude(sustain: Micros = 0, checksTiming: Bool = true) -> NoProgressReason? {
     stopAsking()
     guard !hasVerdict, cluster.genesis.members.count <= Self.examinedMembers || !isDone
     else { return nil }
     var phase = FinalPhase(of: consume self)
-    phase.judge(sustain: sustain)
+    phase.judge(sustain: sustain, checksTiming: checksTiming)
     self = phase.run
     oracle.inspect(at: cluster)
     if isSafe { oracle.auditDisks(of: cluster) }

@@ -43,9 +43,11 @@ public struct Trial: Sendable {
 
   /// Runs a scenario. With a `kind`, the run ignores deviations of other kinds, and ends at the first
   /// violation of that kind. Without one, `endsIfUnsafe` ends it soon after any violation of safety.
+  /// Without `checksTiming`, the final phase demands only service, and not its speed.
   package init(
     of scenario: Scenario,
     seeking kind: Violation.Kind? = nil, endsIfUnsafe: Bool = false, isRecorded: Bool = false,
+    checksTiming: Bool = true,
     checkers: (CheckerContext) -> [any Checker] = { _ in [] }
   ) throws {
     self.scenario = scenario
@@ -67,7 +69,7 @@ public struct Trial: Sendable {
     if run.cluster.faulty.contains(where: { !run.cluster.machines[$0].misbehaviour.isEmpty }) {
       run.milestones?.record(.byzantineAct)
     }
-    run.conclude(sustain: scenario.sustain)
+    run.conclude(sustain: scenario.sustain, checksTiming: checksTiming)
     longestWait = run.waits.longestWait(until: run.cluster.now)
     var reached = run.oracle.reached.union(run.milestones?.reached ?? [])
     reached.formUnion(try run.workload.milestones(in: run))

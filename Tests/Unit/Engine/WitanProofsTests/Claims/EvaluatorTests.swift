@@ -1,6 +1,7 @@
 import Testing
 import WitanDraw
 import WitanPropertyKit
+import WitanTestSupport
 
 @testable import WitanProofs
 
@@ -76,7 +77,7 @@ struct EvaluatorTests {
   }
 
   /// Z3 computes the value of a term of each operation, and `holds` must accept exactly that one.
-  @Test(.cases(40)) func `evaluation agrees with Z3`() {
+  @Test(.cases(isSweeping ? 40 : 15)) func `evaluation agrees with Z3`() {
     property { draw in
       let solver = try Solver(in: SolverContext())
       var values: [String: Int] = [:]

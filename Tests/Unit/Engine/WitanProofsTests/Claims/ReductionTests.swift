@@ -3,6 +3,7 @@ import Witan
 import WitanDraw
 import WitanProofs
 import WitanPropertyKit
+import WitanTestSupport
 
 /// Claims with only some of a file's assertions.
 struct ReductionTests {
@@ -36,7 +37,8 @@ struct ReductionTests {
     "(let ((y 1)) (distinct y v1))", "(let ((v1 1)) (distinct v1 v1))",
   ]
 
-  @Test(.cases(300)) func `a file is never taken as proved if Z3 finds a counterexample`() {
+  @Test(.cases(isSweeping ? 3_000 : 300))
+  func `a file is never taken as proved if Z3 finds a counterexample`() {
     property { draw in
       func script(_ choices: [Int], _ assertions: [String]) throws -> Claim {
         let text =

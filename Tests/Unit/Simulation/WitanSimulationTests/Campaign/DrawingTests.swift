@@ -15,7 +15,7 @@ struct DrawingTests {
     }
   }
 
-  private static let sample = scenarios(4_000)
+  private static let sample = scenarios(isSweeping ? 4_000 : 2_000)
 
   @Test func `the smallest choices give the default scenario`() {
     var draw = Draw(replaying: [])
