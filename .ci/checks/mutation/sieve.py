@@ -2,7 +2,7 @@
 
 A run without mutants records which of them would change a step of each test. Each mutant is then tried alone on a few cheap
 tests. The survivors run together on the other tests that they affect, cheapest first, and a failure is bisected. A mutant
-counts as found only if a test fails with it alone, and passes without it. So does one that makes a test loop or wait for ever.
+counts as found only if a test fails twice with it alone, and passes without it in between. A test that loops or waits for ever fails.
 """
 import contextlib
 import dataclasses
@@ -111,8 +111,9 @@ class Sieve:
             self.idle.put(server)
 
     def try_alone(self, test, number):
-        # A second run without the mutant keeps a busy machine from passing for a find.
-        if number in self.survivors and not self.run(test, [number]).has_passed and self.run(test, []).has_passed:
+        # A busy machine can make one run fail, most often by a timeout. It is unlikely to fail just the two with the mutant.
+        runs = [([number], False), ([], True), ([number], False)]
+        if number in self.survivors and all(self.run(test, mutants).has_passed == passes for mutants, passes in runs):
             self.survivors.discard(number)
             print(f"sample: {len(self.survivors)} are left; {number} fails {self.controls[test].title}", file=sys.stderr)
 
