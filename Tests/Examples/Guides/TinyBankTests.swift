@@ -1,6 +1,5 @@
 // The first stage of the tutorial.
 import Testing
-import WitanTestSupport
 import WitanTesting
 
 struct TinyBank: ReplicatedApplication {
@@ -38,13 +37,11 @@ struct TinyBank: ReplicatedApplication {
   }
 }
 
-@Suite(.cases(isSweeping ? 100 : 16)) struct TinyBankAttackTests {
-  @Test func tinyBankConservesMoney() async throws {
-    try await attack(
-      TinyBank(founder: ada.key), clients: [ada, bob],
-      .invariant("money is conserved") { bank in
-        let amounts = bank[TinyBank.balances.all].map(\.value)
-        return amounts.reduce(0, &+) == 100
-      })
-  }
+@Test func tinyBankConservesMoney() async throws {
+  try await attack(
+    TinyBank(founder: ada.key), clients: [ada, bob],
+    .invariant("money is conserved") { bank in
+      let amounts = bank[TinyBank.balances.all].map(\.value)
+      return amounts.reduce(0, &+) == 100
+    })
 }
