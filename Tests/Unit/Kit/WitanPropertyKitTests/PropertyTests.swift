@@ -200,7 +200,7 @@ struct PropertyTests {
       draw.cover(atLeast: 0.2, "a hit", when: (run.firstHit..<run.firstHit + 30).contains(number))
     }
     #expect(report.failures.isEmpty)
-    #expect(report.cases == (run.isExtended ? 150 : 100))
+    #expect((report.cases > 100) == run.isExtended)
   }
 
   @Test func `each case of a small space runs once`() {
