@@ -48,10 +48,11 @@ struct LiarTests {
     var context = AdversaryContext(
       machine: 0, replica: run.cluster.machines[0].host.engine.replica, draw: Draw(seed: 1),
       homes: (0..<4).map { [$0] }, now: 0, genesis: run.cluster.genesis, coalition: Coalition())
-    let response = CallResponse([1, 2, 3], toQuestion: [4])
+    let content = [UInt8](0...199)
+    let response = CallResponse(content, toQuestion: [4])
     let frames: [TunnelFrame] = [
-      .call([1, 2, 3], .organisation), .response(response, .organisation),
-      .forwarded([1, 2, 3], from: 2),
+      .call(content, .organisation), .response(response, .organisation),
+      .forwarded(content, from: 2),
     ]
     for frame in frames {
       let truth = WirePart(frame)
