@@ -295,7 +295,9 @@ private struct Visitor {
     try await office.run { door in
       let call: JSON = ["method": "app_call", "params": [["name": "a", "amount": 1]]]
       let request = RawConnection.request("POST /", token: Office.ada, body: call.text)
-      for _ in 0..<3 { try RawConnection(to: door.address).send(request) }
+      let connections = try (0..<3).map { _ in try RawConnection(to: door.address) }
+      defer { withExtendedLifetime(connections) {} }
+      for connection in connections { connection.send(request) }
       var page = ""
       while !page.contains(#"witan_alert{name="door_backlog"} 1"#) {
         try await Task.sleep(for: .milliseconds(500))

@@ -410,7 +410,9 @@ struct NodeTests {
     #expect(error?.problem.hasSuffix(isSameNetwork ? "replica" : "network") == true)
   }
 
-  @Test("A node with a full disk doesn't collect the blocks that the others decide")
+  @Test(
+    "A node with a full disk doesn't collect the blocks that the others decide",
+    .patience(seconds: 120))
   func backlog() async throws {
     let network = try NodeFixture(4)
     let storage = FaultyStorage(DataFolder("\(network.folder)/r3"))
@@ -421,7 +423,11 @@ struct NodeTests {
       while !nodes[3].status.isDiskFull { _ = try await client.submit([0]) }
       let before = nodes[3].status.metrics.droppedFrames
       for _ in 0..<20 { _ = try await client.submit([1]) }
-      #expect(nodes[3].status.metrics.droppedFrames - before > 60 && nodes[3].status.executed < 10)
+      // The quorum doesn't wait for this node, so its frames may still be on their way.
+      while nodes[3].status.metrics.droppedFrames - before <= 60 {
+        _ = try await client.submit([1])
+      }
+      #expect(nodes[3].status.executed < 10)
       storage.fault.withLock { $0 = nil }
       while nodes[3].status.executed <= 20 { try await Task.sleep(for: .milliseconds(10)) }
     }
