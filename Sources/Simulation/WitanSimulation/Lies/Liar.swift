@@ -16,7 +16,7 @@ import WitanDraw
 /// - A habit is one fixed edit that replaces each message of a kind for a while.
 /// - An unprompted lie is sent on a timer.
 ///
-/// The first two also apply to the frames of the tunnel, which nobody signs.
+/// The first two also apply to the frames of the tunnel, which have no signature.
 struct Liar: TunnelAdversary {
   private let kinds: MessageKinds
   private var hearsay = Hearsay()
