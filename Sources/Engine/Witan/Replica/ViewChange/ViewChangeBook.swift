@@ -16,6 +16,8 @@ struct ViewChangeBook: Sendable {
 
   /// A new-view with missing view-changes, which the replica waits for.
   var awaited: Opening?
+  /// The time at which this replica last asked for a view.
+  var askedAt: Micros = 0
   /// The start of the view-change timer: the time at which this replica learned that a quorum has
   /// left the earlier views. Nil until then.
   var openingSince: Micros?

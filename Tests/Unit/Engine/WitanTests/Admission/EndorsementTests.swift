@@ -59,6 +59,33 @@ struct EndorsementTests {
     #expect(cluster.correct.allSatisfy { cluster[$0].executed == 1 && cluster[$0].view == 0 })
   }
 
+  // r1 alone suspects the faulty leader. The client needs the answers of all three correct members.
+  @Test(arguments: [false, true])
+  func `a member that alone has a quorum of endorsements declines too, and keeps the request`(
+    isProposed: Bool
+  ) throws {
+    var (cluster, request) = try cluster(weak: [3], faulty: [0])
+    try cluster.submit(request)
+    cluster.run()
+    if isProposed {
+      let endorsements = (0...2).compactMap { proof(of: request, by: $0, in: cluster).signed }
+      let block = cluster.block(1, [request], endorsements: endorsements)
+      cluster.send(.prePrepare(cluster.seal(.prePrepare, block, at: 1, by: 0)), to: 1)
+    } else {
+      cluster.send(proof(of: request, by: 0, in: cluster), to: 1)
+    }
+    cluster.elapse { $0[1].view == 1 }
+    try cluster.submit(request, to: [1])
+    #expect(cluster.results(for: request, from: 1).isEmpty)
+
+    cluster.elapse(.seconds(20))
+    try cluster.submit(request, to: [1])
+    #expect(cluster.views == [1, 0, 0] && cluster.nodes[1].host.waitingRequests == 1)
+    for index in cluster.correct {
+      #expect(cluster.results(for: request, from: index).last == .refused(.declined))
+    }
+  }
+
   @Test(arguments: [[0, 1], [2, 3], [0, 1, 2, 3]])
   func `without a quorum of proofs, all decline in bounded time`(weak: [Int]) throws {
     var (cluster, request) = try cluster(weak: weak)
