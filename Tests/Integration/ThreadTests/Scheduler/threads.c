@@ -36,10 +36,17 @@ int pthread_join(pthread_t id, void **result) {
   return REAL(pthread_join)(id, result);
 }
 
+static const char child_process[] = "the test starts a child process; let .ci/checks/threads skip it";
+
+// Foundation's Process first starts a run loop, which would wait here for ever.
+int ppoll(struct pollfd *files, nfds_t count, const struct timespec *time, const sigset_t *signals) {
+  fail(child_process);
+}
+
 // Another process runs in real time. That does no harm if it only deletes a folder, while its parent keeps the turn.
 int posix_spawn(pid_t *id, const char *path, const posix_spawn_file_actions_t *actions, const posix_spawnattr_t *attributes,
                 char *const arguments[], char *const environment[]) {
-  if (strcmp(path, "/bin/rm") != 0) fail("the test starts a child process; let .ci/checks/threads skip it");
+  if (strcmp(path, "/bin/rm") != 0) fail(child_process);
   return REAL(posix_spawn)(id, path, actions, attributes, arguments, environment);
 }
 
