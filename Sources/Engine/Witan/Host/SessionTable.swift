@@ -120,8 +120,8 @@ struct SessionTable: Sendable {
 
   private func isSupersededBySessionZero(_ request: Request) -> Bool {
     let client = request.client
-    let serials = [session(0, of: client)?.serial, summary(of: client.bytes)?.evictedSerial]
-    return serials.contains { $0.map { request.serial <= $0 } ?? false }
+    let evicted = summary(of: client.bytes)?.evictedSerial ?? 0
+    return request.serial <= max(session(0, of: client)?.serial ?? 0, evicted)
   }
 
   /// The reply that refuses a request. A client whose numbers are too low learns from it where to

@@ -68,7 +68,7 @@ struct SessionModel: Sendable {
       let last = sessions[name]
       let used =
         name.superseding.flatMap { [sessions[$0]?.serial, reserved[$0]] }
-        + [name.session > 0 ? evictedSerials[request.client] : nil]
+        + [name.session > 0 ? evictedSerials[request.client, default: 0] : nil]
       let expiry = request.expiry
       let floors = [last?.floor, request.isDirective ? officers[request.client] : nil]
       guard expiry >= max(sequence, floors.compactMap(\.self).min() ?? floor),

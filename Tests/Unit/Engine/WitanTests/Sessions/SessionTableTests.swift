@@ -119,6 +119,7 @@ struct SessionTableTests {
 
   @Test func `a request supersedes those of its own session, and one in session 0 those of all`() {
     var table = table()
+    #expect(table.treatment(of: request(0, in: 32), at: 1) == .refused(.stale))
     #expect(execute(request(7, in: 1), at: 1, in: &table) == .run)
     #expect(table.treatment(of: request(6, in: 1), at: 2) == .refused(.stale))
     #expect(execute(request(5, in: 0), at: 2, in: &table) == .run)
