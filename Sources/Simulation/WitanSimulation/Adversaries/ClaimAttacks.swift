@@ -56,8 +56,9 @@ struct ClaimAmbush: Adversary {
 
   mutating func wake(_ context: inout AdversaryContext) {
     // A short attempt of a solver doesn't get shorter with the turn, so neither do the ticks below it.
-    context.wake(
-      after: max(.milliseconds(100), Micros(context.parameters.turn) / Self.ticksPerTurn))
+    let tick = max(.milliseconds(100), Micros(context.parameters.turn) / Self.ticksPerTurn)
+    // The trickle can last for minutes, so a whole coalition sends only as much as one member would.
+    context.wake(after: tick * UInt64(max(1, context.coalition.signers.count)))
     guard context.now < roundEnd else { return beginRound(&context) }
     let now = context.now
     for bait in baits where bait.burstTime ?? now <= now {
