@@ -37,8 +37,8 @@ extension GoldenVector {
     }
 
     var all: [GoldenVector] {
-      votes + proposals + viewChanges + transfers + clients + certificates + records + evidence
-        + foundations
+      votes + proposals + viewChanges + transfers + clients + tunnel + certificates + records
+        + evidence + foundations
     }
 
     private func message(_ name: String, _ about: String, _ message: Message) -> GoldenVector {
@@ -235,11 +235,28 @@ extension GoldenVector {
               client: client, number: UInt64(number + 1), expiry: 9, operations: [[1]],
               signature: Signature()), outcome: outcome)
         }, epoch: 0, view: 1, sequence: 3, by: 2, with: network.signer(2), chain: network.chain)
+      func refusal(_ name: String, _ about: String, _ body: ReplyBody) -> GoldenVector {
+        let replies = Reply.signed(
+          [body], epoch: 0, view: 1, sequence: 3, by: 2, with: network.signer(2),
+          chain: network.chain)
+        return GoldenVector(name, about, replies[0]) { try check($0.signed) }
+      }
+      let request = network.request(Request.number(serial: 7, in: 5))
       return [
         message("message-request", "A request, passed on", .request(network.request())),
         GoldenVector("request", "A client's request", network.request()) {
           _ = try verifier.verify($0)
         },
+        GoldenVector("request-in-session", "A request in session 5", request) {
+          _ = try verifier.verify($0)
+        },
+        refusal(
+          "reply-stale", "A refusal with the key's highest serial",
+          ReplyBody(stale: request, after: 9)),
+        refusal(
+          "reply-declined", "A refusal with the application's reason",
+          ReplyBody(declining: request, reason: "a claim is false", isFinal: true)),
+        query("query-attested", "A question to a quorum about a checkpoint", .attested(since: 2)),
         query("query-fast", "A question about the latest state", .fast),
         query("query-certified", "A question about a certified state", .certified(since: 2)),
         GoldenVector("reply-result", "What a request gave", replies[0]) { try check($0.signed) },
@@ -255,6 +272,25 @@ extension GoldenVector {
             client: client, query: SHA256.hash([8]), outcome: .result([1]), lineage: [change],
             certification: .init(certificate: change.certificate, proof: [3, 2, 1]))),
       ]
+    }
+
+    private var tunnel: [GoldenVector] {
+      let response = CallResponse([4, 5], toQuestion: [1, 2, 3])
+      let frames: [(name: String, about: String, frame: TunnelFrame)] = [
+        (
+          "hello", "A client's first frame to its node",
+          .hello(network.client(0).publicKey, network.request().signature)
+        ),
+        (
+          "forward", "A call for a node to pass on",
+          .forward([1, 2, 3], to: [0, 2], .organisation)
+        ),
+        ("call", "A call that a node passes on", .call([1, 2, 3], .gateway)),
+        ("response", "A member's response to that node", .response(response, .gateway)),
+        ("forwarded", "A response that the node passes on", .forwarded([4, 5], from: 2)),
+        ("refused", "The node doesn't forward for this client", .refused),
+      ]
+      return frames.map { GoldenVector("tunnel-\($0.name)", $0.about, $0.frame) }
     }
 
     private var certificates: [GoldenVector] {
