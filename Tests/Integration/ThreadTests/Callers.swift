@@ -69,13 +69,14 @@ final class Callers: Sendable {
     let texts = try commands.map { try JSON(encoding: $0) }
     let receipt = JSON.bool(Int.random(in: 0..<4) == 0)
     let earlier = knownTotal.load(ordering: .sequentiallyConsistent)
-    let (result, code) =
+    let (method, parameters): (String, JSON) =
       commands.count == 1
-      ? try await repeating(
-        "app_call", ["command": texts[0], "ticket": ticket, "receipt": receipt], at: member)
-      : try await repeating(
-        "app_callAtomically", ["commands": .array(texts), "ticket": ticket, "receipt": receipt],
-        at: member)
+      ? ("app_call", ["command": texts[0], "ticket": ticket, "receipt": receipt])
+      : ("app_callAtomically", ["commands": .array(texts), "ticket": ticket, "receipt": receipt])
+    // A proxy or an impatient caller may repeat a call while it is still in progress.
+    async let repetition = Bool.random() ? consortium.call(member, method, parameters) : nil
+    let (result, code) = try await repeating(method, parameters, at: member)
+    _ = try await repetition
     let name: Comment = "orders \(commands.map(\.id)) at r\(member)"
     let isUnlucky = commands.contains { Orders.refuses($0.id) }
 

@@ -55,7 +55,11 @@ void dispatch_after_f(uint64_t time, void *target, void *context, void (*body)(v
   wake(queue);
 }
 
-void dispatch_async_f(void *target, void *context, void (*body)(void *)) { dispatch_after_f(now, target, context, body); }
+// On another core, a new job can begin before the thread that made it takes its next step.
+void dispatch_async_f(void *target, void *context, void (*body)(void *)) {
+  dispatch_after_f(now, target, context, body);
+  if (current) offer_turn();
+}
 
 void dispatch_main(void) { run_jobs(&main_queue); }
 
