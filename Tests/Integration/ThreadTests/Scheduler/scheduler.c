@@ -2,6 +2,8 @@
 #include "scheduler.h"
 
 #include <inttypes.h>
+#include <sched.h>
+#include <signal.h>
 #include <stdio.h>
 #include <unistd.h>
 
@@ -123,6 +125,16 @@ static Thread *choose_thread(void) {
   fail("the program hasn't ended");
 }
 
+// The thread that has just ended, and may still be freeing its memory.
+static pid_t ended_thread;
+
+// If an ended thread went on beside the next one, addresses would differ between runs, and with them the order in some dictionaries.
+void wait_for_turn(void) {
+  while (REAL(sem_wait)(&current->turn) != 0) {}
+  while (ended_thread && tgkill(getpid(), ended_thread, 0) == 0) sched_yield();
+  ended_thread = 0;
+}
+
 bool suspend(Wait wait) {
   int saved_errno = errno;
   current->wait = wait;
@@ -131,7 +143,7 @@ bool suspend(Wait wait) {
   Thread *next = choose_thread();
   if (next != current) {
     REAL(sem_post)(&next->turn);
-    while (REAL(sem_wait)(&current->turn) != 0) {}
+    wait_for_turn();
   }
   errno = saved_errno;
   return !current->has_timed_out;
@@ -164,6 +176,7 @@ void end_current_thread(void) {
   threads[index] = threads[--thread_count];
   wake(current);
   current = 0;
+  ended_thread = gettid();
   REAL(sem_post)(&choose_thread()->turn);
 }
 

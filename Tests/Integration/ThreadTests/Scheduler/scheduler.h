@@ -70,6 +70,7 @@ uint64_t nanoseconds(const struct timespec *time);
 void add_thread(Thread *thread);
 Thread *find_thread(pthread_t id);
 void end_current_thread(void);
+void wait_for_turn(void);
 
 // Lets other threads run until the wait is over. Returns false if it has ended by its deadline.
 bool suspend(Wait wait);

@@ -11,7 +11,7 @@
 
 static void *run_thread(void *thread) {
   current = thread;
-  while (REAL(sem_wait)(&current->turn) != 0) {}
+  wait_for_turn();
   void *result = current->body(current->argument);
   end_current_thread();
   return result;
