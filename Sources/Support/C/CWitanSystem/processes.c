@@ -185,13 +185,25 @@ void witan_confine(unsigned long address_bytes) {
   witan_filter_calls();
 }
 
+// The processor time so far, as the kernel counts it for a limit.
+static unsigned long counted_seconds(void) {
+#ifdef __linux__
+  // Linux counts ticks of its timer. On a busy machine they run ahead of the exact time that getrusage and the named clocks
+  // give, so a worker would lose ever more of each limit. This is the kernel's number for the ticks of the own process.
+  const clockid_t clock = -8;
+#else
+  const clockid_t clock = CLOCK_PROCESS_CPUTIME_ID;
+#endif
+  struct timespec used = {0};
+  clock_gettime(clock, &used);
+  return used.tv_sec;
+}
+
 void witan_limit_processor(unsigned long seconds) {
-  struct rusage usage;
   struct rlimit limit;
-  getrusage(RUSAGE_SELF, &usage);
   getrlimit(RLIMIT_CPU, &limit);
   // Rounded up, since the limit counts whole seconds.
-  seconds += usage.ru_utime.tv_sec + usage.ru_stime.tv_sec + (usage.ru_utime.tv_usec + usage.ru_stime.tv_usec) / 1000000 + 1;
+  seconds += counted_seconds() + 1;
   limit.rlim_cur = seconds < limit.rlim_max ? seconds : limit.rlim_max;
   setrlimit(RLIMIT_CPU, &limit);
 }
