@@ -35,8 +35,10 @@ struct Inbox: Sendable {
     fileprivate var isVote: Bool { lane.side == 0 && bytes <= 2 + SignedStatement.encodedSize }
   }
 
+  typealias WaitingFrame = (frame: [UInt8], label: Label)
+
   private struct Side: Sendable {
-    var waiting = FairQueue<Lane, (frame: [UInt8], label: Label)>()
+    var waiting = FairQueue<Lane, WaitingFrame>()
     /// The total load and size of this queue's frames that are being verified.
     var load = 0
     var bytes = 0
@@ -99,7 +101,7 @@ struct Inbox: Sendable {
   mutating func recordCheckEnd(of label: Label) { addLoad(of: label, times: -1) }
 
   /// The next frame for which some thread has room.
-  private mutating func takeNextFrame(from side: Int) -> (frame: [UInt8], label: Label)? {
+  private mutating func takeNextFrame(from side: Int) -> WaitingFrame? {
     guard !sides[side].waiting.isEmpty else { return nil }
     let laneLimit = AdmissionLimits.signaturesPerThread * max(1, threads - 1)
     let hasRoom =
