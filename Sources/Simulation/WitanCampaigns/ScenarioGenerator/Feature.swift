@@ -211,16 +211,26 @@ package enum Feature: String, CaseIterable, Sendable {
 }
 
 extension Scenario {
-  package var features: [Feature] { Feature.allCases.filter(has) }
+  package var features: [Feature] {
+    let ofFaults = Set(faults.map(\.feature))
+    return Feature.allCases.filter { hasSetting(for: $0) ?? ofFaults.contains($0) }
+  }
+
+  func has(_ feature: Feature) -> Bool {
+    hasSetting(for: feature) ?? faults.contains { $0.feature == feature }
+  }
 
   /// The names of its adversaries, each once, in the library's order.
   public var cast: [String] {
-    Adversaries.all.map(\.name).filter { name in adversaries.contains { $0.adversary == name } }
+    Adversaries.all.map(\.name).filter(has(adversary:))
   }
+
+  func has(adversary name: String) -> Bool { adversaries.contains { $0.adversary == name } }
 
   private static let plain = Scenario()
 
-  private func has(_ feature: Feature) -> Bool {
+  /// Nil for a feature that shows as a single fault.
+  private func hasSetting(for feature: Feature) -> Bool? {
     let plain = Self.plain
     switch feature {
     case .manyReplicas: return replicas > plain.replicas
@@ -274,7 +284,7 @@ extension Scenario {
     case .digests: return digestThreshold < Parameters().digestThreshold
     case .deltas: return deltaThreshold < Parameters().deltaThreshold
     case .longAbsence: return faults.count { $0.feature == .governance } >= Bounds.lineage
-    default: return faults.contains { $0.feature == feature }
+    default: return nil
     }
   }
 }

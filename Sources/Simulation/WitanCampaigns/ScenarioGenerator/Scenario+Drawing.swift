@@ -120,7 +120,7 @@ struct ScenarioDraft {
   /// The median latency.
   var latency: Micros { Micros(scenario.quality.latency.sample(1 << 63)) }
 
-  var hasFloods: Bool { scenario.cast.contains(Adversaries.flooder) }
+  var hasFloods: Bool { scenario.has(adversary: Adversaries.flooder) }
 
   // MARK: The cluster
 
@@ -224,7 +224,8 @@ struct ScenarioDraft {
   /// Times for the work that a node does on other threads.
   mutating func drawWorkTimes(_ draw: inout Draw) {
     // These adversaries attack with the time that their requests take.
-    if scenario.cast.contains(where: [Adversaries.slowBlocks, Adversaries.requestCopier].contains) {
+    if [Adversaries.slowBlocks, Adversaries.requestCopier].contains(where: scenario.has(adversary:))
+    {
       let most = max(1, scenario.viewTimeout.rawValue / 1_000)
       scenario.unitTimes = (0..<draw.integer(in: 1...3)).map { _ in
         Micros(draw.integer(in: most / 4...most))

@@ -10,7 +10,7 @@ extension ScenarioDraft {
   mutating func drawAbsence(_ draw: inout Draw) {
     guard draw.chance(profile.share(of: .longAbsence)), allowsOperations, scenario.replicas <= 7,
       scenario.application.isStore, scenario.weights.isEmpty, dying.isEmpty, damaged.isEmpty,
-      !scenario.cast.contains(Adversaries.epochChurner), latency <= .milliseconds(25)
+      !scenario.has(adversary: Adversaries.epochChurner), latency <= .milliseconds(25)
     else { return }
     let all = Array(0..<scenario.replicas)
     let correct = draw.shuffled(all.filter { !unreliable.contains($0) })

@@ -10,7 +10,7 @@ extension ScenarioDraft {
   /// and keep the victim behind, so that it depends on their word.
   mutating func drawIsolation(_ draw: inout Draw) {
     let correct = (0..<scenario.replicas).filter { !unreliable.contains($0) }
-    guard scenario.cast.contains(Adversaries.liar), !has(.rivalLocks), draw.chance(0.5),
+    guard scenario.has(adversary: Adversaries.liar), !has(.rivalLocks), draw.chance(0.5),
       let victim = draw.pick(correct)
     else { return }
     let begins = draw.chance(0.5) ? 0 : moment(&draw)

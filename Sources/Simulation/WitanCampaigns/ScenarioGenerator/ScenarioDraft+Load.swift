@@ -28,7 +28,7 @@ extension ScenarioDraft {
   /// Limits on blocks, and what the adversaries that attack them need.
   mutating func drawBlocks(_ draw: inout Draw) {
     let isStore = !isCustom && scenario.application.isStore
-    let fillsWindow = scenario.cast.contains(Adversaries.windowFiller)
+    let fillsWindow = scenario.has(adversary: Adversaries.windowFiller)
     if draw.chance(profile.share(of: .smallBlocks)) || fillsWindow, isStore {
       // A request of a client, or a list of all members, must fit.
       let largest = 512 + 128 * UInt64(scenario.operations) + 64 * UInt64(scenario.machines)
@@ -40,7 +40,7 @@ extension ScenarioDraft {
     if draw.chance(profile.share(of: .exclusiveRequests)), isStore {
       scenario.exclusive = draw.pick([1, 0.5]) ?? 1
     }
-    if scenario.cast.contains(Adversaries.epochChurner), isStore, scenario.checkpoint <= 8 {
+    if scenario.has(adversary: Adversaries.epochChurner), isStore, scenario.checkpoint <= 8 {
       scenario.epoch = scenario.checkpoint
       scenario.clients = max(2, scenario.clients)
     }
@@ -85,7 +85,7 @@ extension ScenarioDraft {
     scenario.faults.sort { $0.begins < $1.begins }
     // The clients of other built-in applications wait for each result, and so do those that pause.
     if draw.chance(profile.share(of: .manyCalls)), isCustom || scenario.application.isStore,
-      !scenario.features.contains(.shortMemory), scenario.clients <= 5
+      !scenario.has(.shortMemory), scenario.clients <= 5
     {
       scenario.calls = draw.pick([2, 3, 4, 6]) ?? 2
     }

@@ -8,7 +8,7 @@ extension ScenarioDraft {
   var allowsOperations: Bool {
     !isCustom && scenario.checkpoint <= 8 && scenario.replicas <= 13 && !hasFloods
       && !hasFormerMembers
-      && !scenario.features.contains(.shortMemory)
+      && !scenario.has(.shortMemory)
   }
 
   /// Changes, upgrades, bugs and operators' mistakes. Unlike other faults, they ignore the fault
@@ -30,7 +30,7 @@ extension ScenarioDraft {
   }
 
   private mutating func drawChanges(_ draw: inout Draw) {
-    if scenario.application.isStore, !scenario.cast.contains(Adversaries.epochChurner) {
+    if scenario.application.isStore, !scenario.has(adversary: Adversaries.epochChurner) {
       scenario.epoch = 0
     }
     scenario.administrators = draw.integer(in: 1...5)
