@@ -48,7 +48,7 @@ extension ScenarioSpace {
   fileprivate func scenario(
     seed: UInt64, including adversary: Adversaries.Behaviour?, in catalogue: Catalogue
   ) throws -> Scenario {
-    for offset in 0..<1_000 as Range<UInt64> {
+    for offset in 0..<1_000 as Range<UInt64> where adversary == nil || faulty != 0 {
       let scenario = scenario(seed: seed &+ offset, in: catalogue)
       if adversary.map(scenario.includes) ?? true { return scenario }
     }
