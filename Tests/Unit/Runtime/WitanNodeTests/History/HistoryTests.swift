@@ -192,8 +192,10 @@ import WitanText
     try await network.run(adjusting: keep) { client, _ in _ = try await client.submit([2]) }
     var history = try History(Guestbook(), genesis: network.genesis, folders: ["history"])
     history.system = disk
-    let (texts, error) = try calls(in: history)
-    #expect(texts.count > acknowledged && acknowledged > 5 && error == nil)
+    let listed = try history.entries().count {
+      if case .commands(_, .replies) = try $0.get().kind { true } else { false }
+    }
+    #expect(listed > acknowledged && acknowledged > 5)
   }
 
   @Test func `a backup begins a verification, and a trusted checkpoint bounds it`() async throws {
