@@ -46,6 +46,9 @@ extension ScenarioDraft {
   /// Has some of the adversaries attack claims.
   mutating func attackClaims(_ draw: inout Draw) {
     if draw.chance(0.5) { scenario.undecided = draw.pick([0.05, 0.25]) ?? 0 }
+    // Members decline a claim that lacks a quorum only after a turn or more. Under load, a short-lived
+    // request expires sooner, and its client would sign it again for as long as the load lasts.
+    if scenario.has(.shortMemory) { scenario.undecided = 0 }
     var roles = ["invalid-blocks", "wrong-verdicts", Adversaries.alwaysEndorses]
     if scenario.application.isStore {
       roles += [Adversaries.claimAmbush, Adversaries.endlessClaims]
