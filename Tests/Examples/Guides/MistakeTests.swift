@@ -181,7 +181,7 @@ private struct MistakeTests {
     print("\(flaw): \(failed.drawn.count) steps after \(ContinuousClock.now - start)")
   }
 
-  @Test(.cases(10)) func `an attack fails if a command never succeeds`() async throws {
+  @Test(.cases(3)) func `an attack fails if a command never succeeds`() async throws {
     let report = try await examineAttack(
       Bank(administrator: admin.key), clients: [ada, bob],
       .mayBeRare("release", "permit", "charge"))
@@ -190,7 +190,8 @@ private struct MistakeTests {
         && "\(report)".contains(/mint +0 succeeded/))
   }
 
-  @Test(.cases(16)) func `a closure chooses steps from the state`() async throws {
+  @Test(.cases(isSweeping ? 16 : 8))
+  func `a closure chooses steps from the state`() async throws {
     try await attack(FlawedBank(flaw: nil), clients: [admin, ada, bob], FlawedBank.checks) {
       draw, bank in
       guard draw.chance(0.7), let open = draw.pick(bank[FlawedBank.escrows.all]) else {

@@ -184,7 +184,8 @@ private struct FlawedShop: ReplicatedApplication {
 
 @Suite(.property { $0.isSaving = false })
 private struct UpgradeTests {
-  @Test(.cases(isSweeping ? 12 : 6)) func `correct revisions pass`() async throws {
+  @Test(.cases(isSweeping ? 12 : 3))
+  func `correct revisions pass`() async throws {
     try await attack(Shop())
     try await attack(SafeShop())
   }

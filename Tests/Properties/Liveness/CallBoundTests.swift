@@ -7,7 +7,7 @@ import WitanTesting
 
 /// The bound of `Documentation/Operate/Threats.md`, "How long a call can take", taken literally.
 extension LivenessTests {
-  @Test(.cases(isSweeping ? 16 : 8))
+  @Test(.cases(isSweeping ? 16 : 4))
   func `an honest call succeeds within the bound, while faulty members attack`() {
     property { draw in
       let attack = Attack(&draw)

@@ -7,7 +7,7 @@ import WitanTesting
 
 /// The promises of `Documentation/Build/Claims.md`, "How a network checks claims".
 extension LivenessTests {
-  @Test(.cases(isSweeping ? 6 : 3))
+  @Test(.cases(isSweeping ? 6 : 2))
   func `writes and honest claims go on while faulty members attack with claims`() {
     property { draw in
       var scenario = Scenario.withClaims(&draw)
@@ -42,7 +42,7 @@ extension LivenessTests {
     }
   }
 
-  @Test(.cases(isSweeping ? 4 : 2))
+  @Test(.cases(isSweeping ? 4 : 1))
   func `strangers with endless claims delay only slow claims, and stop none`() {
     property { draw in
       let scenario = Scenario.withClaims(&draw)

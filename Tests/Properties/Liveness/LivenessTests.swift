@@ -34,7 +34,8 @@ import WitanTestSupport
   }
 
   /// Requirements P9 and P13.
-  @Test(.cases(100)) func `all requests are executed, and correct members converge`() {
+  @Test(.cases(isSweeping ? 100 : 50))
+  func `all requests are executed, and correct members converge`() {
     property { draw in
       // A trial demands that, unless its faults have destroyed the quorum.
       let trial = try draw.requireNoViolation(in: .scenarios(in: .builtIn))
@@ -46,7 +47,7 @@ import WitanTestSupport
     }
   }
 
-  @Test(.cases(isSweeping ? 12 : 6)) func `the reference consortium serves its clients`() {
+  @Test(.cases(isSweeping ? 12 : 3)) func `the reference consortium serves its clients`() {
     property { draw in
       let trial = try draw.requireNoViolation(in: .scenarios(.consortium))
       #expect(trial.reached.contains(.settled))
@@ -55,7 +56,8 @@ import WitanTestSupport
     }
   }
 
-  @Test(.cases(20)) func `each leader that censors a client delays it by at most one turn`() {
+  @Test(.cases(isSweeping ? 20 : 10))
+  func `each leader that censors a client delays it by at most one turn`() {
     property { draw in
       var scenario = Scenario()
       scenario.replicas = draw.integer(in: 4...7)

@@ -6,7 +6,7 @@ import WitanTesting
 
 /// `Replay` executes blocks without a replica, so it could come to differ from one.
 @Suite struct ReplayTests {
-  @Test(.cases(isSweeping ? 24 : 12))
+  @Test(.cases(isSweeping ? 24 : 8))
   func `replaying what members have decided gives the states that they have certified`() {
     property { draw in
       var scenario = try draw(.scenarios(.byzantine, replicas: 4))

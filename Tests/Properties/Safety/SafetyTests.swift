@@ -35,9 +35,11 @@ import WitanTestSupport
 
   /// The same promise under all faults that campaigns draw. A `Trial` checks each step, and reports
   /// two blocks or states at one height, a history that isn't linearisable, and an accepted forgery.
+  /// The trials of `LivenessTests` check the same, so each of the two suites runs half of the cases.
   ///
   /// Requirements P6, P8 and P36.
-  @Test func `correct members agree despite Byzantine ones, and are never convicted`() {
+  @Test(.cases(isSweeping ? 100 : 50))
+  func `correct members agree despite Byzantine ones, and are never convicted`() {
     property { draw in
       // A case with ten replicas costs six times as much as one with four.
       let replicas = try draw("replicas", .frequency((3, .constant(4)), (1, .evenly(in: 5...10))))
@@ -50,7 +52,7 @@ import WitanTestSupport
     }
   }
 
-  @Test(.cases(isSweeping ? 12 : 6)) func `the members of the reference consortium agree`() {
+  @Test(.cases(isSweeping ? 12 : 3)) func `the members of the reference consortium agree`() {
     property { draw in
       let trial = try draw.requireNoViolation(in: .scenarios(.consortium))
       #expect(Set(trial.evidence.map(\.culprit)).isSubset(of: trial.byzantine))
@@ -61,7 +63,8 @@ import WitanTestSupport
 
   /// The case for which the view change exists: correct members have locked different blocks at one
   /// height, and the new leader must choose the later one.
-  @Test(.cases(24)) func `correct members agree although they have locked rival blocks`() {
+  @Test(.cases(isSweeping ? 24 : 12))
+  func `correct members agree although they have locked rival blocks`() {
     property { draw in
       let replicas = try draw("replicas", .frequency((2, .constant(7)), (1, .evenly(in: 4...10))))
       let faulty = try draw("Byzantine replicas", .evenly(in: 0...(replicas - 1) / 3))

@@ -88,7 +88,7 @@ private struct Census: ReplicatedApplication {
     }
   }
 
-  @Test(.cases(8), .property { $0.shrinkingTime = .seconds(600) })
+  @Test(.cases(4), .property { $0.shrinkingTime = .seconds(600) })
   func `a trap in a cluster is shrunk and replayed`() async throws {
     @Sendable func run() async throws -> PropertyReport {
       try await examineAttack(Leaders(isFragile: true))

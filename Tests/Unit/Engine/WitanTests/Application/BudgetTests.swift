@@ -1,5 +1,6 @@
 import Testing
 import WitanPropertyKit
+import WitanTestSupport
 
 @testable import Witan
 
@@ -144,7 +145,8 @@ extension Draw {
 struct BudgetTests {
   private let overBudget = CallResult.aborted(.overBudget)
 
-  @Test func `with any budget, a call ends as with an unlimited one, or is rolled back`() {
+  @Test(.cases(isSweeping ? 100 : 30))
+  func `with any budget, a call ends as with an unlimited one, or is rolled back`() {
     property { draw in
       var start = try Runner(budget: .max)
       try start.run(draw.steps(), draw.steps())

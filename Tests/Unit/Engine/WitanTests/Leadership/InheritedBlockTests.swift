@@ -2,11 +2,12 @@ import Testing
 import WitanCrypto
 import WitanSimulation
 import WitanStore
+import WitanTestSupport
 
 @testable import Witan
 
 struct InheritedBlockTests {
-  @Test(arguments: [10, 50, 100, 150] as [UInt64])
+  @Test(arguments: [UInt64(150), 100, 50, 10].sweep(every: 2))
   func `a faulty leader can't prolong its turn by having inherited blocks decided slowly`(
     milliseconds: UInt64
   ) throws {

@@ -1,5 +1,6 @@
 import Testing
 import WitanPropertyKit
+import WitanTestSupport
 
 @testable import Witan
 
@@ -29,7 +30,7 @@ struct AdaptationTests {
   @Test(arguments: parts.map { "\($0)" })
   func `after any disturbance, good rounds bring it back to normal`(name: String) {
     func check<Part: AdaptivePart>(_: Part.Type) {
-      property(name) { draw in
+      property(name, cases: isSweeping ? 100 : 25) { draw in
         var part = try Part()
         for _ in 0..<(draw.chance(0.5) ? Part.rounds : 0) { part.runGoodRound() }
         for _ in 0..<draw.integer(in: 1...100) { part.disturb(&draw) }

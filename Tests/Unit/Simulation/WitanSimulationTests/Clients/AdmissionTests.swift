@@ -9,7 +9,7 @@ struct AdmissionTests {
   private static let seeds = (UInt64(1)...4).sweep(every: 4)
 
   /// The offered calls as a multiple of the capacity, and their addresses and keys.
-  private static let overloads = [(2, 5, 64), (10, 5, 64), (2, 100, 1), (4, 8, 1)]
+  private static let overloads = [(10, 5, 64), (2, 5, 64), (2, 100, 1), (4, 8, 1)].sweep(every: 2)
 
   @Test(arguments: overloads, seeds)
   func `an overloaded network serves most of its capacity, says so, and recovers`(

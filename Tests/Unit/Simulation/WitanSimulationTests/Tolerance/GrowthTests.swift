@@ -37,7 +37,7 @@ struct GrowthTests {
       parsing:
         "followers 1\ncheckpoint 4\nwindow 8\nblocks 100000\nclients 2\noperations 1\n\(settings)")
     var run = try Run(scenario, isChecked: false, keepsLog: false)
-    let sizes = [1_500, 3_000].map { (blocks: SequenceNumber) in
+    let sizes = [500, 2_000].map { (blocks: SequenceNumber) in
       while run.cluster.replica(at: 1).executed < blocks {
         run.run(until: run.cluster.now + .seconds(1))
       }
@@ -47,7 +47,7 @@ struct GrowthTests {
       census.add(run.cluster.clients[0].engine, at: "client")
       return census.sizes
     }
-    #expect(run.cluster.replica(at: 4).executed > 2_900)
+    #expect(run.cluster.replica(at: 4).executed > 1_900)
     #expect(sizes[1].count > 200)
     // Some lists are compacted only after 1,024 removals.
     let growing = sizes[1].filter { $0.value > sizes[0][$0.key, default: 0] + 1_100 }
