@@ -159,12 +159,14 @@ private struct LaterTill: ReplicatedApplication, NodeApplication {
     let running = Task { try await node.run() }
     let client = try await node.client(
       #require(Ed25519.SecretKey(seed: Array(repeating: 2, count: 32))))
+    // On a busy machine, empty blocks lie between those of the commands.
+    var lastBlock: SequenceNumber = 0
     for (item, euros) in [(UInt8(1), UInt32(3)), (2, 4), (42, 700)] {
-      try await client.submit(.price(item: item, euros: euros))
+      lastBlock = try await client.submit(.price(item: item, euros: euros)).block
     }
     let data = folder.path("data")
     while (try? TrustedCheckpoint(latestIn: data, of: genesis, from: nil))?.certificate.sequence
-      ?? 0 < 3
+      ?? 0 < lastBlock
     {
       try await Task.sleep(for: .milliseconds(20))
     }
