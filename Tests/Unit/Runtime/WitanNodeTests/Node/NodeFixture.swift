@@ -47,7 +47,12 @@ final class NodeFixture: Sendable {
     for id in addresses.keys { try DataFolder.create("\(folder)/\(id)") }
   }
 
-  deinit { TextFile.deleteFolder(folder) }
+  deinit {
+    TextFile.deleteFolder(folder)
+    for id in addresses.keys {
+      JournalMemory(of: Journal.Owner(genesis: genesis.digest, replica: id).record)?.forget()
+    }
+  }
 
   private static let ports = Atomic(Int(getpid()) * 200)
 
