@@ -69,6 +69,28 @@ struct CatchingUpTests {
     #expect(arrived == 2)
   }
 
+  // Red if probes go to members by their power alone, or the next queries ignore who has answered.
+  @Test("A stalled transfer soon finds a light member that alone has the pages")
+  func lightHolder() throws {
+    let peers = (0..<4).map {
+      StateTransfer.Peer(id: ReplicaID(rawValue: $0), share: $0 == 2 ? 1 : 1_000_000)
+    }
+    let timeout = Micros.milliseconds(100)
+    var transfer = StateTransfer()
+    transfer.begin(try ManualCluster().position(at: 4), chunks: 2, from: 0)
+    var (now, isFound): (Micros, Bool) = (0, false)
+    // Nobody answers for a minute, so that the timeout backs off.
+    while !isFound, now < .seconds(65) {
+      now = now + timeout
+      _ = transfer.ask(peers, at: now, timeout: timeout)
+      let probe = transfer.nextProbe(peers: peers, knownEpoch: 0, now: now, timeout: timeout)
+      guard now > .seconds(60), let (query, peer) = probe, peer == 2 else { continue }
+      isFound = transfer.answer(query, from: peer, at: now)
+    }
+    #expect(isFound)
+    #expect(transfer.ask(peers, at: now + timeout, timeout: timeout).map(\.1) == [2, 2])
+  }
+
   // Red if silent members are asked as often as others.
   @Test("A member that serves no state delays few chunks")
   func silentServer() throws {
