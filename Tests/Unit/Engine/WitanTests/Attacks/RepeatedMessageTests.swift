@@ -127,10 +127,14 @@ struct RepeatedMessageTests {
     #expect(cluster.send(cluster.propose(block, by: 0), to: 3, from: 2) == nil)
     for index in [1, 2] { cluster.send(cluster.prepare(block, by: index), to: 3, from: 0) }
     #expect(cluster.sent(.commit, by: 3).count == 1)
-    let wrong = cluster.vote(.checkpoint, for: .zero, at: 3, by: 1)
-    for _ in 0..<100 { cluster.send(.checkpoint(wrong), to: 3, from: 2) }
-    var allowances = cluster.nodes[3].replica.allowances
-    let isUntouched = allowances.takeTokens(PeerAllowances.capacity, by: Seat(1), at: cluster.now)
-    #expect(isUntouched)
+    // A second vote costs its signer something only if the signer itself sends it.
+    let second = cluster.vote(.prepare, for: .zero, at: 1, by: 1)
+    for (sender, rejection) in [(2, MessageError.duplicate), (1, .equivocation)] {
+      var cluster = cluster
+      #expect(cluster.send(.prepare(second), to: 3, from: sender) == rejection)
+      var allowances = cluster.nodes[3].replica.allowances
+      let isUntouched = allowances.takeTokens(PeerAllowances.capacity, by: Seat(1), at: cluster.now)
+      #expect(isUntouched == (sender == 2))
+    }
   }
 }
