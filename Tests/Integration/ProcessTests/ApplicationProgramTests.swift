@@ -68,6 +68,7 @@ private struct Claims: ReplicatedApplication {
     ("verify found", 0, #""status":"published""#),
     ("verify done", 0, #"{"claim":{"namespace":"a"}}"#),
     ("verify refused", 1, "the call was REFUSED"),
+    ("verify refused --json", 1, #""refused":"taken""#),
     ("verify <(LC_ALL=C sed s/published/publishes/ found) --json", 1, #""valid":false,"reason""#),
     ("schema", 0, #""row of log""#),
     ("call --help", 0, "registry client --cluster net --key"),

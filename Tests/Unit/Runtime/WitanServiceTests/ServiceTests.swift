@@ -134,6 +134,17 @@ struct ServiceTests {
     #expect(status(service) == 429)
   }
 
+  /// A body in chunks announces no length, so it can be charged only once it has arrived.
+  @Test(arguments: [false, true], [0, 4_000])
+  func `a large body uses up its caller's rate, also in chunks`(isChunked: Bool, padding: Int) {
+    let service = service { configuration, _ in configuration.rate = 3 }
+    let body = Array(("{}" + String(repeating: " ", count: padding)).utf8)
+    _ = status(service) {
+      ($0.method, $0.body, $0.length) = ("POST", body, isChunked ? 0 : body.count)
+    }
+    #expect(status(service) == (padding == 0 ? 200 : 429))
+  }
+
   @Test func `a stranger's batch ends sooner than the operator's`() throws {
     let service = service { configuration, offer in
       configuration.token = Self.token

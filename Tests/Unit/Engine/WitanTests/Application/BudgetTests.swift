@@ -73,6 +73,7 @@ private struct Warehouse: ReplicatedApplication {
 private struct Runner {
   var deployment: Deployment
   var parameters = Parameters()
+  var history: [HistoryEntry] = []
 
   init(_ warehouse: Warehouse = Warehouse(), budget: UInt32 = 100) throws {
     deployment = try Deployment(warehouse)
@@ -89,8 +90,10 @@ private struct Runner {
     let requests = operations.map {
       Request(client: PublicKey(), number: 1, expiry: 1, operations: $0, signature: Signature())
     }
-    return try deployment.execute(BlockInput(header, requests: requests, under: parameters)).replies
-      .map(CallResult.all)
+    var block = BlockInput(header, requests: requests, under: parameters)
+    block.log = TransactionLog(of: header)
+    defer { history += block.log?.entries ?? [] }
+    return try deployment.execute(block).replies.map(CallResult.all)
   }
 
   /// Executes a block with one request for each command.
@@ -210,6 +213,35 @@ struct BudgetTests {
     #expect(runner.deployment.output.costs == [1, 1, 1, 3])
     try runner.run([.write(1, size: 1)], [.write(1, size: 2)], [.delete(1)], [.delete(1)])
     #expect(runner.deployment.output.costs == [4, 4, 4, 4])
+  }
+
+  @Test func `a question costs its sender the rows that it read, however short its answer is`()
+    throws
+  {
+    let runner = try Runner()
+    let ticket = QueryTicket(client: PublicKey(), query: .zero, connection: 0)
+    let costs = try [0, 50].map { rows -> Int? in
+      let content = try Reading.query(bytes: CBOR.encode([Warehouse.Step.spend(rows)])).question
+      let job = QueryJob(
+        .query(ticket, content, under: nil), to: runner.deployment, after: 0, budget: 100)
+      guard case .answered(_, let result)? = job?.response else { return nil }
+      return result.cost
+    }
+    #expect(costs == [1, 51])
+  }
+
+  @Test func `a history tells a reply from a refusal and an exceeded budget`() throws {
+    var runner = try Runner()
+    try runner.run([.spend(1)], [.refuse], [.spend(1_000)])
+    let results = runner.history.compactMap { entry in
+      if case .commands(_, let result) = entry.kind { result } else { nil }
+    }
+    guard results.count == 3, case .replies = results[0], case .refused = results[1],
+      case .aborted(.overBudget) = results[2]
+    else {
+      Issue.record("the history has \(results)")
+      return
+    }
   }
 
   @Test func `an event whose permission exceeds the budget doesn't hold up later ones`() throws {
