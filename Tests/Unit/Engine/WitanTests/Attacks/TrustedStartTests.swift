@@ -89,6 +89,8 @@ struct TrustedStartTests {
     try cluster.restart(4, from: trusted)
     cluster.elapse(.seconds(20))
     #expect(cluster[4].executed == 4)
+    // It can lead a client that knows only the genesis to the present members.
+    #expect(cluster[4].lineage.changes(after: 0).map(\.members) == [cluster[4].members])
   }
 
   @Test func `the former members of a trusted checkpoint vouch for no receipt`() throws {

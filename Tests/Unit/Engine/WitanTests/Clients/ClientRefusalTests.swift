@@ -142,6 +142,8 @@ struct ClientRefusalTests {
       #expect(client.finished[1] == .failure(.notSent(objection)))
       #expect(client.request == nil)
     }
+    client.handle(.submit(tag: 2, operations: Array(repeating: [1], count: 4_096)))
+    #expect(client.finished[2] == nil && client.request != nil)
   }
 
   @Test("An abandoned submission ends, and the next one is sent")

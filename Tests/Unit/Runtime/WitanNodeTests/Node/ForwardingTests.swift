@@ -139,6 +139,11 @@ import WitanText
     #expect(try ListedClient(list).includes(Address(host: host, port: 1).resolved()) == isListed)
   }
 
+  @Test(arguments: ["127.0.0.1:7000", "[::1]:7000", "node.example:0"])
+  func `an address is shown as it was given`(text: String) throws {
+    #expect(try Address(text).description == text)
+  }
+
   @Test(arguments: ["", "10", "10.1", "localhost", "10.0.0.0/33", "10.0.0.0/", "::/129", "abcd"])
   func `a list refuses what is neither a key nor an address`(text: String) {
     #expect(throws: WitanError.self) { try ListedClient(text) }
