@@ -79,7 +79,7 @@ struct CatchingUpTests {
     var transfer = StateTransfer()
     transfer.begin(try ManualCluster().position(at: 4), chunks: 2, from: 0)
     var (now, isFound): (Micros, Bool) = (0, false)
-    // Nobody answers for a minute, so that the timeout backs off.
+    // No peer answers in the first minute, so the transfer waits ever longer for its queries.
     while !isFound, now < .seconds(65) {
       now = now + timeout
       _ = transfer.ask(peers, at: now, timeout: timeout)
